@@ -30,16 +30,16 @@ internal sealed class AcquireOrThrowFix : CodeFixProvider
         if (model?.GetOperation(call, context.CancellationToken) is not IInvocationOperation operation)
             return;
 
-        var waits = operation.TargetMethod.Parameters.Any(parameter => parameter.Name == "wait");
+        var hasWaitParameter = operation.TargetMethod.Parameters.Any(parameter => parameter.Name == "wait");
         var acquire = call
             .WithExpression(member.WithName(SyntaxFactory.IdentifierName("AcquireAsync").WithTriviaFrom(member.Name)))
-            .WithArgumentList(waits ? call.ArgumentList : WithoutWaiting(call.ArgumentList));
+            .WithArgumentList(hasWaitParameter ? call.ArgumentList : PrependZeroWait(call.ArgumentList));
         context.RegisterCodeFix(
             CodeAction.Create(Title, _ => Task.FromResult(context.Document.WithSyntaxRoot(root.ReplaceNode(call, acquire))), Title),
             context.Diagnostics);
     }
 
-    private static ArgumentListSyntax WithoutWaiting(ArgumentListSyntax arguments)
+    private static ArgumentListSyntax PrependZeroWait(ArgumentListSyntax arguments)
     {
         var zero = SyntaxFactory.ParseExpression("System.TimeSpan.Zero").WithAdditionalAnnotations(Simplifier.Annotation);
         return arguments.WithArguments(SyntaxFactory.SeparatedList(

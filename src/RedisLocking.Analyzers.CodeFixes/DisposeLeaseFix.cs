@@ -39,7 +39,7 @@ internal sealed class DisposeLeaseFix : CodeFixProvider
             return null;
         return statement switch
         {
-            LocalDeclarationStatementSyntax { Declaration.Variables: [{ Initializer.Value: AwaitExpressionSyntax }] } declaration => Using(declaration),
+            LocalDeclarationStatementSyntax { Declaration.Variables: [{ Initializer.Value: AwaitExpressionSyntax }] } declaration => AddAwaitUsing(declaration),
             ExpressionStatementSyntax { Expression: AwaitExpressionSyntax acquire } => Declare(statement, acquire, model),
             ExpressionStatementSyntax
             {
@@ -49,7 +49,7 @@ internal sealed class DisposeLeaseFix : CodeFixProvider
         };
     }
 
-    private static LocalDeclarationStatementSyntax Using(LocalDeclarationStatementSyntax declaration) =>
+    private static LocalDeclarationStatementSyntax AddAwaitUsing(LocalDeclarationStatementSyntax declaration) =>
         declaration.WithoutLeadingTrivia()
             .WithAwaitKeyword(Keyword(SyntaxKind.AwaitKeyword).WithLeadingTrivia(declaration.GetLeadingTrivia()))
             .WithUsingKeyword(Keyword(SyntaxKind.UsingKeyword))
@@ -57,17 +57,17 @@ internal sealed class DisposeLeaseFix : CodeFixProvider
 
     private static LocalDeclarationStatementSyntax Declare(StatementSyntax statement, AwaitExpressionSyntax acquire, SemanticModel model)
     {
-        var variable = SyntaxFactory.VariableDeclarator(FreeName(model, statement.SpanStart))
+        var variable = SyntaxFactory.VariableDeclarator(GetUniqueName(model, statement.SpanStart))
             .WithInitializer(SyntaxFactory.EqualsValueClause(acquire.WithoutLeadingTrivia()));
         var type = SyntaxFactory.IdentifierName("var").WithTrailingTrivia(SyntaxFactory.Space);
         var declaration = SyntaxFactory.LocalDeclarationStatement(SyntaxFactory.VariableDeclaration(type, SyntaxFactory.SingletonSeparatedList(variable)));
-        return Using(declaration.WithLeadingTrivia(statement.GetLeadingTrivia())).WithTrailingTrivia(statement.GetTrailingTrivia());
+        return AddAwaitUsing(declaration.WithLeadingTrivia(statement.GetLeadingTrivia())).WithTrailingTrivia(statement.GetTrailingTrivia());
     }
 
-    private static string FreeName(SemanticModel model, int position)
+    private static string GetUniqueName(SemanticModel model, int position)
     {
-        var taken = new HashSet<string>(model.LookupSymbols(position).Select(symbol => symbol.Name), StringComparer.Ordinal);
-        return Enumerable.Range(1, int.MaxValue).Select(number => number == 1 ? "lease" : $"lease{number}").First(name => !taken.Contains(name));
+        var usedNames = new HashSet<string>(model.LookupSymbols(position).Select(symbol => symbol.Name), StringComparer.Ordinal);
+        return Enumerable.Range(1, int.MaxValue).Select(number => number == 1 ? "lease" : $"lease{number}").First(name => !usedNames.Contains(name));
     }
 
     private static SyntaxToken Keyword(SyntaxKind kind) => SyntaxFactory.Token(kind).WithTrailingTrivia(SyntaxFactory.Space);

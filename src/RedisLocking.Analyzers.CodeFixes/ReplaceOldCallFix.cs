@@ -29,10 +29,10 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
             || model?.GetOperation(call, context.CancellationToken) is not IInvocationOperation acquire
             || OldCall.From(acquire) is not { } old
             || OldHandle.FindUses(acquire) is not { } uses
-            || context.Diagnostics[0].Properties[OldCallAnalyzer.Locks] is not { } locks)
+            || context.Diagnostics[0].Properties[OldCallAnalyzer.ProviderNameKey] is not { } locks)
             return;
 
-        var changes = uses.Select(Change).Append((Old: (SyntaxNode)call, New: (SyntaxNode)Acquire(old, locks).WithTriviaFrom(call)))
+        var changes = uses.Select(RewriteUse).Append((Old: (SyntaxNode)call, New: (SyntaxNode)CreateAcquireCall(old, locks).WithTriviaFrom(call)))
             .ToDictionary(change => change.Old, change => change.New);
         context.RegisterCodeFix(
             CodeAction.Create(
@@ -40,7 +40,7 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
             context.Diagnostics);
     }
 
-    private static InvocationExpressionSyntax Acquire(OldCall old, string locks)
+    private static InvocationExpressionSyntax CreateAcquireCall(OldCall old, string locks)
     {
         var arguments = new[] { old.Name, old.Permits }.OfType<ExpressionSyntax>().Select(argument => argument.WithoutTrivia().ToString()).ToList();
         if (old.Expiry is { } expiry)
@@ -60,7 +60,7 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
             SyntaxFactory.ArgumentList(SyntaxFactory.SeparatedList(waitArguments, Enumerable.Repeat(comma, Math.Max(0, waitArguments.Count - 1)))));
     }
 
-    private static (SyntaxNode Old, SyntaxNode New) Change(MemberAccessExpressionSyntax use)
+    private static (SyntaxNode Old, SyntaxNode New) RewriteUse(MemberAccessExpressionSyntax use)
     {
         if (use.Name.Identifier.Text == "HandleLostToken")
             return (use, use.WithName(SyntaxFactory.IdentifierName("Lost").WithTriviaFrom(use.Name)));

@@ -22,8 +22,8 @@ internal sealed class RewritePlaceholderFix : CodeFixProvider
         var root = await context.Document.GetSyntaxRootAsync(context.CancellationToken).ConfigureAwait(false);
         foreach (var diagnostic in context.Diagnostics)
         {
-            if (!diagnostic.Properties.TryGetValue(PlaceholderMistake.PlaceholderKey, out var placeholder)
-                || !diagnostic.Properties.TryGetValue(PlaceholderMistake.ReplacementKey, out var replacement)
+            if (!diagnostic.Properties.TryGetValue(PlaceholderError.PlaceholderKey, out var placeholder)
+                || !diagnostic.Properties.TryGetValue(PlaceholderError.ReplacementKey, out var replacement)
                 || root?.FindNode(diagnostic.Location.SourceSpan, getInnermostNodeForTie: true) is not LiteralExpressionSyntax literal
                 || !literal.Token.Text.Contains(placeholder!))
                 continue;

@@ -27,7 +27,7 @@ internal sealed class UnlockGetFix : CodeFixProvider
     public override async Task RegisterCodeFixesAsync(CodeFixContext context)
     {
         var root = await context.Document.GetSyntaxRootAsync(context.CancellationToken).ConfigureAwait(false);
-        if (!context.Diagnostics[0].Properties.ContainsKey(ActionAnalyzer.OfController)
+        if (!context.Diagnostics[0].Properties.ContainsKey(ActionAnalyzer.ControllerLockKey)
             || root?.FindNode(context.Span).FirstAncestorOrSelf<MethodDeclarationSyntax>() is not { } action)
             return;
 

@@ -36,64 +36,64 @@ internal sealed class LockingTypes
     public static LockingTypes? Find(Compilation compilation) =>
         compilation.GetTypeByMetadataName("RedisLocking.LockedAttribute") is { } locked ? new LockingTypes(compilation, locked) : null;
 
-    public bool IsLocked(ITypeSymbol? type) => Same(type, _locked);
+    public bool IsLocked(ITypeSymbol? type) => AreSame(type, _locked);
 
-    public bool IsDisableLocking(ITypeSymbol? type) => Same(type, _disableLocking);
+    public bool IsDisableLocking(ITypeSymbol? type) => AreSame(type, _disableLocking);
 
-    public bool IsIdempotent(ITypeSymbol? type) => Same(type, _idempotent);
+    public bool IsIdempotent(ITypeSymbol? type) => AreSame(type, _idempotent);
 
     /// <summary>Returns the argument of each <c>[assembly: ReadsLockAttributes(…)]</c> in the assembly.</summary>
-    public IEnumerable<AttributePlaces> PlacesDeclaredBy(IAssemblySymbol assembly) =>
+    public IEnumerable<AttributePlaces> GetDeclaredPlaces(IAssemblySymbol assembly) =>
         assembly.GetAttributes()
-            .Where(attribute => Same(attribute.AttributeClass, _readsAttributes))
+            .Where(attribute => AreSame(attribute.AttributeClass, _readsAttributes))
             .Select(attribute => attribute.ConstructorArguments is [{ Value: int places }] ? (AttributePlaces)places : AttributePlaces.None);
 
     /// <summary>Returns the <c>[Locked]</c> attribute that is applied directly to the symbol, or null.</summary>
-    public AttributeData? LockOn(ISymbol? symbol) => symbol?.GetAttributes().FirstOrDefault(attribute => IsLocked(attribute.AttributeClass));
+    public AttributeData? FindLockedAttribute(ISymbol? symbol) => symbol?.GetAttributes().FirstOrDefault(attribute => IsLocked(attribute.AttributeClass));
 
     /// <summary>Returns the <c>[Idempotent]</c> attribute that is applied directly to the symbol, or null.</summary>
-    public AttributeData? IdempotencyOn(ISymbol? symbol) => symbol?.GetAttributes().FirstOrDefault(attribute => IsIdempotent(attribute.AttributeClass));
+    public AttributeData? FindIdempotentAttribute(ISymbol? symbol) => symbol?.GetAttributes().FirstOrDefault(attribute => IsIdempotent(attribute.AttributeClass));
 
     /// <summary>Determines whether a GET or HEAD request acquires the lock, according to the attribute's <c>Methods</c> property.</summary>
-    public static bool IsTakenByGet(AttributeData locked) =>
+    public static bool AppliesToGet(AttributeData locked) =>
         locked.NamedArguments.FirstOrDefault(argument => argument.Key == "Methods").Value is not { Kind: TypedConstantKind.Array, IsNull: false } methods
         || methods.Values.Any(method => method.Value is string name && name.ToUpperInvariant() is "GET" or "HEAD");
 
     public bool IsLease(ITypeSymbol? type) =>
-        type is not null && (Same(type, _lease) || type.AllInterfaces.Any(implemented => Same(implemented, _lease)));
+        type is not null && (AreSame(type, _lease) || type.AllInterfaces.Any(implemented => AreSame(implemented, _lease)));
 
     /// <summary>Determines whether the method returns a task, or another generic type, whose type argument is a lease.</summary>
     public bool ReturnsLease(IMethodSymbol method) => method.ReturnType is INamedTypeSymbol { TypeArguments: [var result] } && IsLease(result);
 
-    public bool IsTemplateParse(IMethodSymbol method) => method.Name == "Parse" && Same(method.ContainingType, _template);
+    public bool IsTemplateParse(IMethodSymbol method) => method.Name == "Parse" && AreSame(method.ContainingType, _template);
 
-    public bool IsRequireLock(IMethodSymbol method) => method.Name == "RequireLock" && Same(method.ContainingType, _endpointExtensions);
+    public bool IsRequireLock(IMethodSymbol method) => method.Name == "RequireLock" && AreSame(method.ContainingType, _endpointExtensions);
 
-    public bool IsRequireIdempotency(IMethodSymbol method) => method.Name == "RequireIdempotency" && IsOfIdempotency(method);
+    public bool IsRequireIdempotency(IMethodSymbol method) => method.Name == "RequireIdempotency" && IsIdempotencyConvention(method);
 
     /// <summary>Determines whether the method is <c>RequireIdempotency</c> or <c>DisableIdempotency</c>.</summary>
-    public bool IsOfIdempotency(IMethodSymbol method) => Same(method.ContainingType, _idempotencyExtensions);
+    public bool IsIdempotencyConvention(IMethodSymbol method) => AreSame(method.ContainingType, _idempotencyExtensions);
 
-    public bool IsDisableLocking(IMethodSymbol method) => method.Name == "DisableLocking" && Same(method.ContainingType, _endpointExtensions);
+    public bool IsDisableLocking(IMethodSymbol method) => method.Name == "DisableLocking" && AreSame(method.ContainingType, _endpointExtensions);
 
     /// <summary>Determines whether the method is <c>AcquireAsync</c> or <c>TryAcquireAsync</c> of any lock.</summary>
     public bool IsAcquire(IMethodSymbol method) =>
-        method.Name is "AcquireAsync" or "TryAcquireAsync" && IsOfLock(method) && ReturnsLease(method);
+        method.Name is "AcquireAsync" or "TryAcquireAsync" && IsLockMethod(method) && ReturnsLease(method);
 
     /// <summary>Determines whether the method is a session's <c>Mutex</c> or <c>AllOf</c>. A session releases its leases when it's closed.</summary>
-    public bool IsLockOfSession(IMethodSymbol method) =>
+    public bool IsSessionLock(IMethodSymbol method) =>
         method.Name is "Mutex" or "AllOf"
-        && (Same(method.ContainingType, _session) || method.ContainingType.AllInterfaces.Any(implemented => Same(implemented, _session)));
+        && (AreSame(method.ContainingType, _session) || method.ContainingType.AllInterfaces.Any(implemented => AreSame(implemented, _session)));
 
     /// <summary>Determines whether the method is <c>RunAsync</c> or <c>TryRunAsync</c>, which acquire and release the lock themselves.</summary>
-    public bool IsRun(IMethodSymbol method) => method.Name is "RunAsync" or "TryRunAsync" && IsOfLock(method);
+    public bool IsRun(IMethodSymbol method) => method.Name is "RunAsync" or "TryRunAsync" && IsLockMethod(method);
 
     /// <summary>Determines whether both symbols are non-null and have the same definition, ignoring type arguments.</summary>
-    public static bool Same(ISymbol? first, ISymbol? second) =>
+    public static bool AreSame(ISymbol? first, ISymbol? second) =>
         SymbolEqualityComparer.Default.Equals(first?.OriginalDefinition, second?.OriginalDefinition) && second is not null;
 
-    private bool IsOfLock(IMethodSymbol method) =>
-        Same(method.ContainingType, _lock)
-        || Same(method.ContainingType, _lockExtensions)
-        || method.ContainingType.AllInterfaces.Any(implemented => Same(implemented, _lock));
+    private bool IsLockMethod(IMethodSymbol method) =>
+        AreSame(method.ContainingType, _lock)
+        || AreSame(method.ContainingType, _lockExtensions)
+        || method.ContainingType.AllInterfaces.Any(implemented => AreSame(implemented, _lock));
 }

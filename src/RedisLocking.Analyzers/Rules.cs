@@ -6,26 +6,26 @@ namespace RedisLocking.Analyzers;
 internal static class Rules
 {
     /// <summary>The advice in the RL0006 message for an endpoint or an action.</summary>
-    public const string SayDisableLocking = "use [DisableLocking] or DisableLocking() here";
+    public const string DisableLockingAdvice = "use [DisableLocking] or DisableLocking() here";
 
     // A test verifies that this URL matches ProjectAddress in Directory.Build.props.
-    private const string Page = "https://github.com/redislocking/redislocking/blob/main/docs/analyzers.md";
+    private const string HelpUrl = "https://github.com/redislocking/redislocking/blob/main/docs/analyzers.md";
 
-    public static readonly DiagnosticDescriptor InvalidTemplate = Make(
+    public static readonly DiagnosticDescriptor InvalidTemplate = Create(
         "RL0001",
         "A lock template is invalid",
         "{0}",
         DiagnosticSeverity.Error,
         "An invalid template prevents the application from starting.");
 
-    public static readonly DiagnosticDescriptor UnknownPlaceholder = Make(
+    public static readonly DiagnosticDescriptor UnknownPlaceholder = Create(
         "RL0002",
         "A placeholder has no source for its value",
         "{0} {1}",
         DiagnosticSeverity.Warning,
         "No parameter, property or route segment has this name. The application fails to start, or rejects every request.");
 
-    public static readonly DiagnosticDescriptor UnreleasedLease = Make(
+    public static readonly DiagnosticDescriptor UnreleasedLease = Create(
         "RL0003",
         "A lease is never released",
         "The lease of this {0} is {1}, so the lock stays held until the process exits; "
@@ -33,14 +33,14 @@ internal static class Rules
         DiagnosticSeverity.Warning,
         "A lease is renewed until it is disposed or released.");
 
-    public static readonly DiagnosticDescriptor UncheckedLease = Make(
+    public static readonly DiagnosticDescriptor UncheckedLease = Create(
         "RL0004",
         "A lease isn't checked for null",
         "TryAcquireAsync returns null if another caller holds the lock, and {0}; check the result for null, or call AcquireAsync, which throws instead",
         DiagnosticSeverity.Warning,
         "'await using' accepts null, so without a check, the work runs even if the lock wasn't acquired.");
 
-    public static readonly DiagnosticDescriptor UnfencedWrite = Make(
+    public static readonly DiagnosticDescriptor UnfencedWrite = Create(
         "RL0005",
         "A database write under a lock isn't fenced",
         "{0} writes under a lease that is not checked, so a holder that was paused for longer than the TTL also writes; "
@@ -49,14 +49,14 @@ internal static class Rules
         "A lock can't stop a paused holder that continues after its lease has expired. The resource can, if it checks the fencing token.",
         isEnabled: false);
 
-    public static readonly DiagnosticDescriptor LockedGet = Make(
+    public static readonly DiagnosticDescriptor LockedGet = Create(
         "RL0006",
         "A GET request acquires a lock",
         "{0} is a GET and acquires a lock, so concurrent readers get 409; lock only requests that change something, and {1}",
         DiagnosticSeverity.Info,
         "Browsers, proxies and crawlers can retry or prefetch a GET request.");
 
-    public static readonly DiagnosticDescriptor LockedPageHandler = Make(
+    public static readonly DiagnosticDescriptor LockedPageHandler = Create(
         "RL0007",
         "A Razor Page handler has a lock attribute",
         "{0} cannot have its own lock, and cannot disable the lock of the page; "
@@ -64,42 +64,42 @@ internal static class Rules
         DiagnosticSeverity.Warning,
         "The application fails to start, because ASP.NET Core selects a page's handler only after the lock is acquired.");
 
-    public static readonly DiagnosticDescriptor OldCall = Make(
+    public static readonly DiagnosticDescriptor OldCall = Create(
         "RL0008",
         "A call to another lock library can use RedisLocking directly",
         "This call of {0} acquires a RedisLocking lock, and can be replaced with {1}",
         DiagnosticSeverity.Info,
         "The adapters keep existing calls working, but direct calls also provide fencing tokens.");
 
-    public static readonly DiagnosticDescriptor UnreadAttribute = Make(
+    public static readonly DiagnosticDescriptor UnreadAttribute = Create(
         "RL0009",
         "An attribute has no effect",
         "Nothing reads [{0}] on {1}; {2}",
         DiagnosticSeverity.Warning,
         "RedisLocking reads [Locked] and [Fenced] on endpoints and MediatR requests, and [Idempotent] on endpoints. Elsewhere, they have no effect.");
 
-    public static readonly DiagnosticDescriptor MissingRegistration = Make(
+    public static readonly DiagnosticDescriptor MissingRegistration = Create(
         "RL0010",
         "An attribute requires a registration that is missing",
         "Nothing is registered that gives {0} its effect on {1}; {2}",
         DiagnosticSeverity.Warning,
         "Without the registration, the application fails to start, rejects the request, or runs it unprotected.");
 
-    public static readonly DiagnosticDescriptor OtherSpelling = Make(
+    public static readonly DiagnosticDescriptor MismatchedFormat = Create(
         "RL0011",
         "A lock template formats a value differently",
         "{0} formats this {1} differently, so it does not acquire the same lock; write {2} in the string of LockName.Format",
         DiagnosticSeverity.Warning,
         "A lock that is acquired in code and an attribute's lock exclude each other only if their names are equal.");
 
-    public static readonly DiagnosticDescriptor MissingInterpolation = Make(
+    public static readonly DiagnosticDescriptor MissingInterpolation = Create(
         "RL0012",
         "A lock name has a placeholder but isn't an interpolated string",
         "The placeholder '{0}' isn't replaced with a value, so all callers acquire the same lock; write $ before the string",
         DiagnosticSeverity.Warning,
         "Only templates, such as the argument of [Locked], have placeholders. A string that is converted to LockName is used as is.");
 
-    private static DiagnosticDescriptor Make(
+    private static DiagnosticDescriptor Create(
         string id, string title, string message, DiagnosticSeverity severity, string description, bool isEnabled = true) =>
-        new(id, title, message, "RedisLocking", severity, isEnabled, description, $"{Page}#{id.ToLowerInvariant()}");
+        new(id, title, message, "RedisLocking", severity, isEnabled, description, $"{HelpUrl}#{id.ToLowerInvariant()}");
 }

@@ -58,8 +58,8 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
     /// </summary>
     public RedisVersionedStore(RedisStoreOptions options, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
         : this(
-            RedisStoreOptionsRules.Validated(options, needsConnection: true),
-            (clock, logger) => RedisConnection.To(options.ConnectionString!, clock, logger, options.Credentials),
+            RedisStoreOptionsRules.Validate(options, needsConnection: true),
+            (clock, logger) => RedisConnection.Create(options.ConnectionString!, clock, logger, options.Credentials),
             timeProvider,
             loggerFactory,
             meterFactory)
@@ -88,8 +88,8 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
     public RedisVersionedStore(
         IConnectionMultiplexer connection, RedisStoreOptions? options, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
         : this(
-            RedisStoreOptionsRules.Validated(options ?? new RedisStoreOptions(), needsConnection: false),
-            (clock, logger) => RedisConnection.Of(connection, clock, logger),
+            RedisStoreOptionsRules.Validate(options ?? new RedisStoreOptions(), needsConnection: false),
+            (clock, logger) => RedisConnection.FromClient(connection, clock, logger),
             timeProvider,
             loggerFactory,
             meterFactory)
@@ -108,7 +108,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
         SerializerOptions = JsonSettings.CreateReadOnlyCopy(options.SerializerOptions);
         var clock = new MonotonicClock(TimeProvider);
         _connection = connect(clock, new IsolatedLogger(loggerFactory?.CreateLogger(LogCategory)));
-        _connection.WarnOfEviction("versioned values, or the records that prevent a retried request from running twice");
+        _connection.EnableEvictionWarning("versioned values, or the records that prevent a retried request from running twice");
         _keys = new StoreKeys(options.KeyPrefix, options.Partition, _connection.Cluster);
         _metrics = new StoreMetrics(meterFactory);
         _runner = new ScriptRunner(_connection, new KeySpace(options.KeyPrefix), clock);

@@ -37,7 +37,7 @@ namespace RedisLocking.Server;
 internal static class LockService
 {
     /// <summary>The time that the remaining requests get to complete during shutdown, after the drain delay.</summary>
-    private static readonly TimeSpan LastRequests = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ShutdownGracePeriod = TimeSpan.FromSeconds(30);
 
     /// <summary>Builds and configures the application.</summary>
     /// <param name="args">The command-line arguments.</param>
@@ -53,14 +53,14 @@ internal static class LockService
             kestrel.Limits.MaxRequestBufferSize = LimitServices.MaxBufferSize;
         });
         builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = LimitServices.MaxBufferSize);
-        var (unknownNames, warnings) = OwnSettings.Check(builder.Configuration);
+        var (unknownNames, warnings) = ServiceSettings.Check(builder.Configuration);
         builder.AddStore();
         AddServices(builder.Services);
         var metricsPort = AddTelemetry(builder);
         replace?.Invoke(builder.Services);
 
         var app = builder.Build();
-        OwnSettings.Validate(app.Services);
+        ServiceSettings.Validate(app.Services);
         if (metricsPort is { } port)
             app.UseMetrics(port);
         UsePipeline(app);
@@ -79,7 +79,7 @@ internal static class LockService
         services.AddOptions<ServiceOptions>().BindConfiguration(ServiceOptions.Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<ServiceOptions>, ServiceOptionsValidator>();
         services.AddOptions<HostOptions>()
-            .Configure<IOptions<ServiceOptions>>((host, service) => host.ShutdownTimeout = service.Value.DrainDelay + LastRequests);
+            .Configure<IOptions<ServiceOptions>>((host, service) => host.ShutdownTimeout = service.Value.DrainDelay + ShutdownGracePeriod);
 
         services.AddSingleton<ApiKeyRing>();
         services.AddSingleton<CrossOriginGuard>();
@@ -142,8 +142,8 @@ internal static class LockService
                 LocksJson.Default, LeasesJson.Default, ElectionsJson.Default, JobsJson.Default, EventsJson.Default, ContentionJson.Default,
                 StatusJson.Default, SequencesJson.Default, TransactionsJson.Default, ValuesJson.Default, ChangesJson.Default,
             ];
-            foreach (var known in resolvers)
-                json.SerializerOptions.TypeInfoResolverChain.Insert(0, known);
+            foreach (var resolver in resolvers)
+                json.SerializerOptions.TypeInfoResolverChain.Insert(0, resolver);
         });
         services.AddProblemDetails(problems => problems.CustomizeProblemDetails = problem =>
         {
@@ -164,8 +164,8 @@ internal static class LockService
         builder.Services.AddSingleton(provider => new MetricListener(MeteredSources.Meters, provider.GetRequiredService<IMeterFactory>()));
         builder.Services.AddOtlpExport(builder.Configuration);
         var port = MetricsPort.FindPort(builder.Configuration);
-        if (port is { } own)
-            builder.ListenOn(own);
+        if (port is { } metricsPort)
+            builder.ListenOn(metricsPort);
         return port;
     }
 
@@ -218,8 +218,8 @@ internal static class LockService
             app.Logger.UnknownSetting(name);
         foreach (var warning in warnings)
             app.Logger.SuspiciousSetting(warning);
-        foreach (var doubt in app.Services.GetRequiredService<ApiKeyRing>().Warnings)
-            app.Logger.ApiKeyWarning(doubt);
+        foreach (var keyWarning in app.Services.GetRequiredService<ApiKeyRing>().Warnings)
+            app.Logger.ApiKeyWarning(keyWarning);
         if (!app.Services.GetRequiredService<StoreKind>().IsRedis)
             LogInMemory(app);
         else if (SimilarSettings.GetPrefixWarning(app.Configuration) is { } prefixWarning)

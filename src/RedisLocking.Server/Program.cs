@@ -33,10 +33,10 @@ internal static class Program
             // RunAsync also returns normally if a background service fails. Without this exit code, the process might not be restarted.
             return background.Exists(service => service.ExecuteTask is { IsFaulted: true }) ? InternalError : 0;
         }
-        catch (OptionsValidationException wrong)
+        catch (OptionsValidationException exception)
         {
-            foreach (var mistake in wrong.Failures)
-                await Console.Error.WriteLineAsync(mistake);
+            foreach (var error in exception.Failures)
+                await Console.Error.WriteLineAsync(error);
             return Misconfigured;
         }
     }

@@ -15,7 +15,7 @@ namespace RedisLocking.Server;
 internal static class StoreServices
 {
     private const string Section = "Redis";
-    private const string Values = "Store";
+    private const string StoreSection = "Store";
     private const string ConnectionStringKey = $"{Section}:{nameof(RedisLockOptions.ConnectionString)}";
 
     // A write might wait for a memory check that is in progress, for its own check, and for the preceding writes.
@@ -25,15 +25,15 @@ internal static class StoreServices
     {
         var redis = builder.Configuration.GetSection(Section);
         var isRedis = GetConnectionString(builder.Configuration) is not null;
-        var passwordFile = TextOf(redis[nameof(RedisLockOptions.PasswordFile)]);
+        var passwordFile = Normalize(redis[nameof(RedisLockOptions.PasswordFile)]);
         if (passwordFile is not null && !isRedis)
         {
             var passwordFileKey = $"{redis.Path}:{nameof(RedisLockOptions.PasswordFile)}";
-            throw OwnSettings.Wrong([$"{passwordFileKey} is set, but {ConnectionStringKey} is not. Without it, the locks would be in this process."]);
+            throw ServiceSettings.CreateException([$"{passwordFileKey} is set, but {ConnectionStringKey} is not. Without it, the locks would be in this process."]);
         }
 
         var services = builder.Services;
-        if (TextOf(builder.Configuration[MemoryLimit.Name]) is { } limit)
+        if (Normalize(builder.Configuration[MemoryLimit.Name]) is { } limit)
             services.AddReserve(limit, isRedis);
         services.AddSingleton(new StoreKind(isRedis));
         if (isRedis)
@@ -44,8 +44,8 @@ internal static class StoreServices
                 locks.ConnectionString = GetConnectionString(builder.Configuration);
                 locks.PasswordFile = passwordFile;
             });
-            services.AddSingleton(provider => StartConnector.Track(provider, ActivatorUtilities.CreateInstance<StoreConnection>(provider)));
-            StartConnector.Add<StoreConnection>(services, key: null);
+            services.AddSingleton(provider => StartupConnector.Track(provider, ActivatorUtilities.CreateInstance<StoreConnection>(provider)));
+            StartupConnector.Add<StoreConnection>(services, key: null);
             services.AddSingleton<RedisMemory>();
             services.AddSingleton<RedisMonitor>();
             services.AddHostedService(provider => provider.GetRequiredService<RedisMonitor>());
@@ -53,11 +53,11 @@ internal static class StoreServices
             services.AddSingleton<IReplicas>(provider => provider.GetRequiredService<RedisReplicas>());
             services.AddHostedService(provider => provider.GetRequiredService<RedisReplicas>());
             services.AddSingleton<IIdempotencyRecords, RedisIdempotencyRecords>();
-            services.AddRedisOptimisticStore(builder.Configuration.GetSection(Values));
+            services.AddRedisOptimisticStore(builder.Configuration.GetSection(StoreSection));
             services.PostConfigure<RedisStoreOptions>(values =>
             {
                 // The password for the lock server must not be sent to a different server.
-                values.PasswordFile = TextOf(values.PasswordFile) ?? (values.ConnectionString is null ? passwordFile : null);
+                values.PasswordFile = Normalize(values.PasswordFile) ?? (values.ConnectionString is null ? passwordFile : null);
                 values.ConnectionString ??= GetConnectionString(builder.Configuration);
             });
             services.AddSingleton<IValidateOptions<RedisStoreOptions>, StorePrefixValidator>();
@@ -73,9 +73,9 @@ internal static class StoreServices
 
     private static void AddReserve(this IServiceCollection services, string text, bool isRedis)
     {
-        var limit = MemoryLimit.Parse(text) ?? throw OwnSettings.Wrong([$"{MemoryLimit.Name} must be {MemoryLimit.ExpectedFormat}; it is '{text}'."]);
+        var limit = MemoryLimit.Parse(text) ?? throw ServiceSettings.CreateException([$"{MemoryLimit.Name} must be {MemoryLimit.ExpectedFormat}; it is '{text}'."]);
         if (!isRedis)
-            throw OwnSettings.Wrong([$"{MemoryLimit.Name} is set, but {ConnectionStringKey} is not. It limits only the memory of Redis."]);
+            throw ServiceSettings.CreateException([$"{MemoryLimit.Name} is set, but {ConnectionStringKey} is not. It limits only the memory of Redis."]);
         services.AddSingleton(limit);
         services.AddSingleton(provider => new LockReserve(
             limit,
@@ -97,5 +97,5 @@ internal static class StoreServices
     }
 
     /// <summary>Removes surrounding quotes, and returns null for an empty value, which is treated as not set.</summary>
-    private static string? TextOf(string? text) => SettingValue.Unquote(text) is { Length: > 0 } value ? value : null;
+    private static string? Normalize(string? text) => SettingValue.Unquote(text) is { Length: > 0 } value ? value : null;
 }

@@ -108,10 +108,10 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _setup = setup;
         _keys = setup.Keys;
         _connection = client is null
-            ? RedisConnection.To(options.ConnectionString!, clock, logger, options.Credentials)
-            : RedisConnection.Of(client, clock, logger);
-        _messages = MessageConnection.Beside(_connection, client, options.Credentials, clock, logger);
-        _connection.WarnOfEviction(ProviderSetup.Evicted);
+            ? RedisConnection.Create(options.ConnectionString!, clock, logger, options.Credentials)
+            : RedisConnection.FromClient(client, clock, logger);
+        _messages = MessageConnection.GetOrCreate(_connection, client, options.Credentials, clock, logger);
+        _connection.EnableEvictionWarning(ProviderSetup.Evicted);
         _host = setup.CreateHost(_connection);
         _sweeper = new Sweeper(_host);
         _connection.WhenRestored(_sweeper.RetryNow);
@@ -129,7 +129,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
 
         if (options.ReplicaAcks > 0)
         {
-            var acksConnection = RedisConnection.To(options.ConnectionString!, clock, logger, options.Credentials);
+            var acksConnection = RedisConnection.Create(options.ConnectionString!, clock, logger, options.Credentials);
             _acks = new ReplicaAcks(options.ReplicaAcks, options.ReplicaTimeout, new ScriptRunner(acksConnection, _keys, clock), options.OperationDeadline);
         }
 
@@ -263,7 +263,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default)
     {
         SessionTtl.ThrowIfOutOfRange(ttl);
-        LongestTtl.ThrowIfExceeded(_options.RestartHoldOff, ttl, "session", "*", nameof(ttl));
+        TtlLimit.ThrowIfExceeded(_options.RestartHoldOff, ttl, "session", "*", nameof(ttl));
         ObjectDisposedException.ThrowIf(_closed != 0, this);
         if (cancellationToken.IsCancellationRequested)
             return ValueTask.FromCanceled<ILockSession>(cancellationToken);
@@ -285,7 +285,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _host.Close(_options.OperationDeadline);
         if (_messages != _connection)
             _messages.Dispose();
-        else if (!_connection.IsOurs)
+        else if (!_connection.OwnsClient)
             _ = Task.WhenAll(_wake.CloseAsync(_options.OperationDeadline), _forcedChannel.CloseAsync(_options.OperationDeadline));
         _connection.Dispose();
         _acks?.Dispose();
@@ -302,7 +302,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         await _sweeper.DisposeAsync().ConfigureAwait(false);
         if (_messages != _connection)
             await _messages.DisposeAsync().ConfigureAwait(false);
-        else if (!_connection.IsOurs)
+        else if (!_connection.OwnsClient)
             await Task.WhenAll(_wake.CloseAsync(_options.OperationDeadline), _forcedChannel.CloseAsync(_options.OperationDeadline)).ConfigureAwait(false);
         await _connection.DisposeAsync().ConfigureAwait(false);
         if (_acks is not null)
@@ -334,7 +334,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         name => new RedisElection(session.CreateLock(kind, name), kind, _messages, _observers);
 
     private void ThrowIfTooLong(TimeSpan ttl, LockName name, string parameter) =>
-        LongestTtl.ThrowIfExceeded(_options.RestartHoldOff, ttl, "lock", name, parameter);
+        TtlLimit.ThrowIfExceeded(_options.RestartHoldOff, ttl, "lock", name, parameter);
 
     private IDetachedLease Attach(DetachedGrant grant) => GetKind(grant) switch
     {
@@ -384,7 +384,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     }
 
     private static RedisLockOptions Validate(RedisLockOptions options, bool needsConnection) =>
-        RedisLockOptionsRules.Checked(options, candidate => FindConnectionError(candidate, needsConnection));
+        RedisLockOptionsRules.ValidateAndClone(options, candidate => FindConnectionError(candidate, needsConnection));
 
     private static string? FindConnectionError(RedisLockOptions options, bool needsConnection)
     {

@@ -78,11 +78,11 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         {
             _freed.ListenOn(server.Connection);
             server.Connection.WhenRestored(_sweeper.RetryNow);
-            server.Connection.WarnOfEviction(ProviderSetup.Evicted);
+            server.Connection.EnableEvictionWarning(ProviderSetup.Evicted);
         }
 
-        _admission = new ServerRejoin(_servers, clock, _options.HoldOff);
-        _firstUse = new UnusedServerAdmission(_servers, clock, _options.HoldOff, logger);
+        _admission = new ServerRejoin(_servers, clock, _options.EffectiveHoldOff);
+        _firstUse = new UnusedServerAdmission(_servers, clock, _options.EffectiveHoldOff, logger);
         var reports = _servers
             .OrderBy(server => server.Name, StringComparer.Ordinal)
             .Select(server => new ReportStore(server.Runner, _options.OperationDeadline));
@@ -122,7 +122,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         ArgumentNullException.ThrowIfNull(name);
         ObjectDisposedException.ThrowIf(_closed != 0, this);
         var terms = _defaults.Override(options);
-        LongestTtl.ThrowIfExceeded(_options.HoldOff, terms.Ttl, "lock", name, nameof(options));
+        TtlLimit.ThrowIfExceeded(_options.EffectiveHoldOff, terms.Ttl, "lock", name, nameof(options));
         return new RedisLock(_mutex, _keys.ForLock(name), terms, _table) { SharesHeld = options is { ShareHeld: true } };
     }
 
@@ -194,7 +194,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     {
         GetWarningAsync = GetWarningAsync,
         IsInRedis = true,
-        MaxTtl = _options.HoldOff,
+        MaxTtl = _options.EffectiveHoldOff,
         ExpectUnusedServers = _firstUse.Expect,
     }.GetService(serviceType);
 
@@ -205,10 +205,10 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     }
 
     private static RedisLockOptions Validate(RedisLockOptions options) =>
-        RedisLockOptionsRules.Checked(options, static candidate => candidate.Quorum.Count == 0 ? $"{nameof(candidate.Quorum)} names no servers." : null);
+        RedisLockOptionsRules.ValidateAndClone(options, static candidate => candidate.Quorum.Count == 0 ? $"{nameof(candidate.Quorum)} names no servers." : null);
 
     private static RedisConnection Connect(ProviderSetup setup, string server) =>
-        RedisConnection.To(server, setup.Clock, setup.Logger, setup.Options.Credentials);
+        RedisConnection.Create(server, setup.Clock, setup.Logger, setup.Options.Credentials);
 
     private static NotSupportedException CreateUnsupportedException(string feature) =>
         new($"{feature} are not offered on a quorum of Redis servers, only mutexes: use a provider on one Redis (or Sentinel or Cluster) for them.");

@@ -28,72 +28,72 @@ public sealed class ApplicationLifetimeTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Work_begins_after_the_start_and_ends_before_other_services_have_stopped(bool isJob)
+    public async Task Job_or_elected_service_starts_after_startup_and_stops_before_other_services(bool isJob)
     {
         using var host = await BuildAsync(isJob, waits: true);
         var starting = host.StartAsync();
-        await _slow.Starting.Task.WithPatience();
+        await _slow.Starting.Task.WithTestTimeout();
         _time.Advance(TimeSpan.FromSeconds(30));
         _log.Lines.ShouldHaveSingleItem().ShouldContain("set WaitsForApplicationStart to false");
 
         _slow.MayStart.SetResult();
-        await starting.WithPatience();
-        (await _work.Began.Task.WithPatience()).ShouldBeTrue("the application had started");
+        await starting.WithTestTimeout();
+        (await _work.Entered.Task.WithTestTimeout()).ShouldBeTrue("the application had started");
         var stopping = host.StopAsync();
 
         await Eventually.BecomesTrueAsync(() => _locks.Held.Count == 0, "the lease is released");
         (await _locks.Job("work").GetStatusAsync()).Attempts.ShouldBe(isJob ? 1 : 0);
         _slow.MayStop.SetResult();
-        await stopping.WithPatience();
+        await stopping.WithTestTimeout();
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Work_that_the_start_waits_for_can_begin_before_it(bool isJob)
+    public async Task Job_or_elected_service_starts_during_startup_if_WaitsForApplicationStart_is_false(bool isJob)
     {
         using var host = await BuildAsync(isJob, waits: false);
         var starting = host.StartAsync();
 
-        (await _work.Began.Task.WithPatience()).ShouldBeFalse("the application had not started");
+        (await _work.Entered.Task.WithTestTimeout()).ShouldBeFalse("the application had not started");
 
         _slow.MayStart.SetResult();
         _slow.MayStop.SetResult();
-        await starting.WithPatience();
-        await host.StopAsync().WithPatience();
+        await starting.WithTestTimeout();
+        await host.StopAsync().WithTestTimeout();
     }
 
     [Fact]
-    public async Task A_candidate_whose_provider_is_disposed_after_a_failed_start_ends_without_an_error()
+    public async Task Candidate_stops_without_an_error_if_its_provider_is_disposed_after_a_failed_startup()
     {
         using var host = await BuildAsync(isJob: false, waits: false);
         _slow.MayStart.SetException(new IOException("The migration has failed."));
         await Should.ThrowAsync<IOException>(() => host.StartAsync());
-        await _work.Began.Task.WithPatience();
+        await _work.Entered.Task.WithTestTimeout();
 
         await _locks.DisposeAsync();
 
-        await host.Services.GetServices<IHostedService>().OfType<BackgroundService>().Single().ExecuteTask!.WithPatience();
+        await host.Services.GetServices<IHostedService>().OfType<BackgroundService>().Single().ExecuteTask!.WithTestTimeout();
         _log.Count(nameof(ObjectDisposedException)).ShouldBe(0);
     }
 
     [Fact]
-    public async Task An_elected_service_that_ignores_its_cancellation_is_warned_of()
+    public async Task Warning_is_logged_if_an_elected_service_ignores_its_cancellation()
     {
-        _work.Ignores = new TaskCompletionSource();
+        _work.UncancelableWork = new TaskCompletionSource();
         _slow.MayStart.SetResult();
         _slow.MayStop.SetResult();
         using var host = await BuildAsync(isJob: false, waits: true);
         await host.StartAsync();
-        await _work.Began.Task.WithPatience();
+        await _work.Entered.Task.WithTestTimeout();
 
         var stopping = host.StopAsync();
         await _time.UntilArmedAsync();
         _time.Advance(TimeSpan.FromSeconds(5));
 
         _log.Lines.ShouldHaveSingleItem().ShouldContain("Work, which runs on the leader of 'work', is still running 00:00:05 after its cancellation");
-        _work.Ignores.SetResult();
-        await stopping.WithPatience();
+        _work.UncancelableWork.SetResult();
+        await stopping.WithTestTimeout();
     }
 
     private async Task<IHost> BuildAsync(bool isJob, bool waits)
@@ -119,11 +119,11 @@ public sealed class ApplicationLifetimeTests : IDisposable
     private sealed class Work : ICronJob, ILeaderElectedService
     {
         /// <summary>Gets a signal that is set when the work starts. Its result indicates whether the application had started.</summary>
-        public TaskCompletionSource<bool> Began { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<bool> Entered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public CancellationToken Started { get; set; }
 
-        public TaskCompletionSource? Ignores { get; set; }
+        public TaskCompletionSource? UncancelableWork { get; set; }
 
         public Task RunAsync(JobRun run, CancellationToken cancellationToken) => WorkAsync(cancellationToken);
 
@@ -131,8 +131,8 @@ public sealed class ApplicationLifetimeTests : IDisposable
 
         private Task WorkAsync(CancellationToken cancellationToken)
         {
-            Began.SetResult(Started.IsCancellationRequested);
-            return Ignores?.Task ?? Task.Delay(Timeout.Infinite, cancellationToken);
+            Entered.SetResult(Started.IsCancellationRequested);
+            return UncancelableWork?.Task ?? Task.Delay(Timeout.Infinite, cancellationToken);
         }
     }
 

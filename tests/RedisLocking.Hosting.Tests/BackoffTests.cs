@@ -6,7 +6,7 @@ namespace RedisLocking.Hosting.Tests;
 public sealed class BackoffTests
 {
     [Fact]
-    public void Next_FailureAfterFailure_GrowsFromASecondToHalfAMinuteAndIsRandomAboveTheHalf()
+    public void Backoff_doubles_from_1_to_30_seconds_with_jitter()
     {
         var backoff = new Backoff();
         foreach (var seconds in new[] { 1, 2, 4, 8, 16, 30, 30 })
@@ -16,7 +16,7 @@ public sealed class BackoffTests
     }
 
     [Fact]
-    public void Next_AfterALeadershipThatLasted_BeginsAtASecondAgain()
+    public void Backoff_resets_after_a_leadership_of_30_seconds()
     {
         var backoff = new Backoff();
         for (var failure = 0; failure < 10; failure++)

@@ -41,6 +41,6 @@ public sealed class HostDisposalTests
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-        public async ValueTask DisposeAsync() => await Awaited.WithPatience();
+        public async ValueTask DisposeAsync() => await Awaited.WithTestTimeout();
     }
 }

@@ -11,7 +11,7 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     private readonly List<Server> _servers = [];
 
     [Fact]
-    public async Task It_runs_on_the_leader_and_nowhere_else()
+    public async Task Elected_service_runs_only_on_the_leader()
     {
         var (first, second) = (await LeadAsync("server-1"), await WaitAsync("server-2"));
 
@@ -23,23 +23,23 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task When_the_leader_stops_its_service_ends_before_another_server_leads()
+    public async Task Service_of_a_stopping_leader_completes_before_another_instance_leads()
     {
         var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var draining = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var first = await LeadAsync("server-1", async cancellationToken =>
         {
-            await cancellationToken.CancelledAsync();
+            await cancellationToken.WaitForCancellationAsync();
             draining.SetResult();
             await drained.Task;
         });
         var second = await WaitAsync("server-2");
 
         var stopping = first.StopAsync();
-        await draining.Task.WithPatience();
+        await draining.Task.WithTestTimeout();
         (first.Status.IsLeader, second.Run.Runs).ShouldBe((true, 0));
         drained.SetResult();
-        await stopping.WithPatience();
+        await stopping.WithTestTimeout();
 
         await Eventually.BecomesTrueAsync(() => second.Run.IsRunning, "the second server ran the service");
         first.Status.IsLeader.ShouldBeFalse();
@@ -47,7 +47,7 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task When_the_leadership_is_lost_the_service_is_cancelled_and_its_server_is_a_candidate_again_at_once()
+    public async Task Lost_leadership_cancels_the_service_and_the_instance_campaigns_again_immediately()
     {
         var (first, second) = (await LeadAsync("server-1"), await WaitAsync("server-2"));
 
@@ -61,7 +61,7 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_service_that_fails_resigns_and_pauses_before_it_campaigns_again()
+    public async Task Leader_resigns_and_delays_its_next_campaign_if_the_service_fails()
     {
         var fails = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var first = await LeadAsync("server-1", _ => fails.Task);
@@ -79,7 +79,7 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_service_that_ends_is_run_again_after_a_pause()
+    public async Task Elected_service_that_completes_runs_again_after_a_delay()
     {
         var first = await LeadAsync("server-1", _ => Task.CompletedTask);
         await Eventually.BecomesTrueAsync(() => _time.ArmedTimers > 0, "the server paused");
@@ -93,7 +93,7 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_server_that_cannot_campaign_says_why_and_tries_again()
+    public async Task Instance_that_cannot_campaign_reports_the_failure_and_retries()
     {
         var mutex = await _locks.Mutex("billing").AcquireAsync(TimeSpan.Zero);
         var server = await StartAsync("server-1");

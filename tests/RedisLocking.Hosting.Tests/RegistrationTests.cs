@@ -8,7 +8,7 @@ namespace RedisLocking.Hosting.Tests;
 public sealed class RegistrationTests
 {
     [Fact]
-    public async Task A_health_check_with_the_tag_leader_is_healthy_on_the_leader()
+    public async Task Leadership_health_check_is_healthy_only_on_the_leader()
     {
         await using var locks = new InMemoryLockProvider();
         await using var server = new Server(locks, "server-1", TimeProvider.System);
@@ -29,7 +29,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public void AddLeaderElectedService_SeveralElections_EachHasItsStatus()
+    public void AddLeaderElectedService_registers_a_status_for_each_election()
     {
         using var services = new ServiceCollection()
             .AddLeaderElectedService<BillingRun>("billing")
@@ -41,19 +41,19 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public void AddLeaderElectedService_OneElectionTwice_IsRefused() =>
+    public void AddLeaderElectedService_throws_for_a_duplicate_election() =>
         Should.Throw<ArgumentException>(
             () => new ServiceCollection().AddLeaderElectedService<BillingRun>("billing").AddLeaderElectedService<BillingRun>("billing"))
             .Message.ShouldContain("Election 'billing' already has a service");
 
     [Fact]
-    public void AddLeaderElectedService_ValueTooLong_IsRefusedAtOnce() =>
+    public void AddLeaderElectedService_throws_if_the_value_is_too_long() =>
         Should.Throw<ArgumentException>(
             () => new ServiceCollection().AddLeaderElectedService<BillingRun>("billing", options => options.Value = new string('x', 65_537)))
             .Message.ShouldContain("65,536 bytes");
 
     [Fact]
-    public async Task A_keyed_provider_can_be_the_elections()
+    public async Task Elected_service_can_use_a_keyed_provider()
     {
         await using var locks = new InMemoryLockProvider();
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(settings: null);

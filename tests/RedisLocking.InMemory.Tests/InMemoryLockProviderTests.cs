@@ -68,7 +68,7 @@ public sealed class InMemoryLockProviderTests
 
         locks.Dispose();
 
-        var unavailable = await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience());
+        var unavailable = await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout());
         unavailable.Message.ShouldBe("The provider of lock 'order:42' was disposed during the wait for the lock.");
         Should.Throw<LockLostException>(holder.ThrowIfLost).Message.ShouldContain("its provider was disposed");
         (await holder.ReleaseAsync()).ShouldBeTrue();

@@ -19,16 +19,16 @@ public sealed class MatrixTests(MatrixRun run, ITestOutputHelper output) : IClas
     public void No_handler_runs_with_a_value_whose_lock_is_held_elsewhere() => ShouldNotFind(Fault.RunsUnlockedSilently);
 
     [Fact]
-    public void A_warning_replaces_the_lock_only_where_that_is_expected() => ShouldNotFind(Fault.RunsUnlockedAfterWarning);
+    public void Handler_runs_unlocked_after_a_startup_warning_only_in_permitted_cases() => ShouldNotFind(Fault.RunsUnlockedAfterWarning);
 
     [Fact]
     public void A_held_lock_gives_409_and_a_request_releases_its_lock() => ShouldNotFind(Fault.ConflictIsNot409, Fault.LockStaysHeld);
 
     [Fact]
-    public void Only_a_wrong_ForRoute_stops_the_start() => ShouldNotFind(Fault.StartFails);
+    public void Startup_fails_only_for_an_incomplete_ForRoute_call() => ShouldNotFind(Fault.StartFails);
 
     [Fact]
-    public void Without_contention_an_accepted_request_gets_the_same_answer() => ShouldNotFind(Fault.AnswerChanges);
+    public void Uncontended_request_receives_the_same_response_as_without_the_library() => ShouldNotFind(Fault.AnswerChanges);
 
     [Fact]
     public void Conventions_and_filter_factories_run_as_often_as_without_the_library() => ShouldNotFind(Fault.CallCountChanges);
@@ -40,18 +40,18 @@ public sealed class MatrixTests(MatrixRun run, ITestOutputHelper output) : IClas
     public void The_OpenAPI_document_only_gains_entries() => ShouldNotFind(Fault.OpenApiLosesEntry);
 
     [Fact]
-    public void Each_value_of_each_dimension_runs_a_handler()
+    public void Every_value_of_every_matrix_dimension_reaches_a_handler()
     {
         output.WriteLine(run.Summary);
 
         ShouldNotFind(Fault.ComparisonThrows, Fault.MatrixDoesNotReachHandler);
-        ValuesOf([.. EndpointDimensions, typeof(Carrier), typeof(Spelling)]).Except(run.Report.CoordinatesThatRan).ShouldBeEmpty();
+        GetValues([.. EndpointDimensions, typeof(Carrier), typeof(Spelling)]).Except(run.Report.CoordinatesThatRan).ShouldBeEmpty();
     }
 
     [Fact]
-    public void Each_way_to_build_an_endpoint_meets_a_conflict() => ValuesOf(EndpointDimensions).Except(run.Report.CoordinatesThatConflicted).ShouldBeEmpty();
+    public void Every_endpoint_variant_is_tested_with_a_conflict() => GetValues(EndpointDimensions).Except(run.Report.CoordinatesThatConflicted).ShouldBeEmpty();
 
-    private static IEnumerable<Enum> ValuesOf(Type[] dimensions) => dimensions.SelectMany(dimension => Enum.GetValues(dimension).Cast<Enum>());
+    private static IEnumerable<Enum> GetValues(Type[] dimensions) => dimensions.SelectMany(dimension => Enum.GetValues(dimension).Cast<Enum>());
 
     private void ShouldNotFind(params Fault[] faults)
     {

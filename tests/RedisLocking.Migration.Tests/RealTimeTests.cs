@@ -27,7 +27,7 @@ public sealed class RealTimeTests(RedisServerFixture redis)
         var provider = services.GetRequiredService<IDistributedLockProvider>();
         await using var holder = await provider.AcquireLockAsync(_name);
 
-        (await provider.TryAcquireLockAsync(_name, Wait).WithPatience()).ShouldBeNull();
+        (await provider.TryAcquireLockAsync(_name, Wait).WithTestTimeout()).ShouldBeNull();
         _time.Advance(TimeSpan.FromHours(1));
 
         holder.HandleLostToken.IsCancellationRequested.ShouldBeFalse();
@@ -42,7 +42,7 @@ public sealed class RealTimeTests(RedisServerFixture redis)
         await using var holder = await factory.CreateLockAsync(_name, Expiry);
         var stopwatch = Stopwatch.StartNew();
 
-        var waiter = await factory.CreateLockAsync(_name, Expiry, Wait, Wait).WithPatience();
+        var waiter = await factory.CreateLockAsync(_name, Expiry, Wait, Wait).WithTestTimeout();
 
         waiter.Status.ShouldBe(RedLockStatus.Conflicted);
         stopwatch.Elapsed.ShouldBeGreaterThan(Wait + TimeSpan.FromMilliseconds(350));
@@ -81,10 +81,10 @@ public sealed class RealTimeTests(RedisServerFixture redis)
 
         _time.Advance(TimeSpan.FromHours(1));
 
-        (await waiter.WithPatience()).Status.ShouldBe(RedLockStatus.Conflicted);
+        (await waiter.WithTestTimeout()).Status.ShouldBe(RedLockStatus.Conflicted);
     }
 
     private IServiceCollection CreateServices() => new ServiceCollection()
         .AddSingleton<TimeProvider>(_time)
-        .AddRedisLocking(redis.Server.ConnectionString, options => options.OperationDeadline = Patience.ForCall);
+        .AddRedisLocking(redis.Server.ConnectionString, options => options.OperationDeadline = TestTimeouts.ServerCall);
 }

@@ -47,14 +47,14 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
             using (shelf.TryAcquireWriteLock())
             using (factory.CreateLock("report", Long))
                 SynchronizationContext.Current.ShouldBeOfType<BlockedContext>();
-        }).WithPatience();
+        }).WithTestTimeout();
     }
 
     // The inner call's continuation would normally run on the calling thread, which this provider blocks.
     [Fact]
     public Task Synchronous_call_completes_when_a_custom_provider_blocks_the_calling_thread() =>
         RunWithBlockedContextAsync(() => new DistributedSynchronizationProvider(new BlockingProvider(_locks)).AcquireLock("wrapped").Dispose())
-            .WithPatience();
+            .WithTestTimeout();
 
     // Starts more callers than the pool has threads. Each caller blocks a thread until it has acquired and released the lock.
     private static async Task RunOnEveryPoolThreadAsync(Func<IDisposable> acquire)
@@ -68,7 +68,7 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
                 Interlocked.Increment(ref holders).ShouldBe(1);
                 Interlocked.Decrement(ref holders);
             }
-        }))).WithPatience();
+        }))).WithTestTimeout();
     }
 
     private static Task RunWithBlockedContextAsync(Action action)

@@ -16,7 +16,7 @@ public sealed class StoreMetricsTests : DedicatedRedisTestBase
     {
         await base.InitializeAsync();
         _services = new ServiceCollection().AddSingleton<IMeterFactory>(_measured)
-            .AddRedisOptimisticStore(Server.ConnectionString, options => options.OperationDeadline = Patience.ForCall).BuildServiceProvider();
+            .AddRedisOptimisticStore(Server.ConnectionString, options => options.OperationDeadline = TestTimeouts.ServerCall).BuildServiceProvider();
     }
 
     public override async ValueTask DisposeAsync()

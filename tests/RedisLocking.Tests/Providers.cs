@@ -6,7 +6,7 @@ namespace RedisLocking.Tests;
 internal static class Providers
 {
     public static RedisLockProvider Open(RedisServer server, Action<RedisLockOptions>? configure = null, TimeProvider? time = null) =>
-        Open(server.ConnectionString, options => { options.OperationDeadline = Patience.ForCall; configure?.Invoke(options); }, time);
+        Open(server.ConnectionString, options => { options.OperationDeadline = TestTimeouts.ServerCall; configure?.Invoke(options); }, time);
 
     public static RedisLockProvider Open(string connectionString, Action<RedisLockOptions>? configure = null, TimeProvider? time = null)
     {
@@ -29,7 +29,7 @@ internal static class Providers
     {
         string? id = null;
         await Eventually.BecomesTrueAsync(
-            async () => (id = await TryLockAsync(locks, $"warm-up:{Guid.NewGuid():N}").WithPatience()) is not null, "the provider is connected");
+            async () => (id = await TryLockAsync(locks, $"warm-up:{Guid.NewGuid():N}").WithTestTimeout()) is not null, "the provider is connected");
         return id!;
     }
 

@@ -71,17 +71,17 @@ public sealed class LockPolicies
 
         if (attribute.Ttl is { } ttl)
             policy = Override(nameof(LockedAttribute.TtlMilliseconds), "between 100 (100 ms) and 86,400,000 (24 h)", ttl, () => policy with { Ttl = ttl });
-        if (attribute.OwnMinHold is { } minHold)
+        if (attribute.ExplicitMinHold is { } minHold)
         {
             const string Allowed = "between 0 and 86,400,000 (24 h)";
             policy = Override(nameof(LockedAttribute.MinHoldMilliseconds), Allowed, minHold, () => policy with { MinHold = minHold });
         }
 
-        if (attribute.OwnWhenValueIsMissing is { } whenMissing)
+        if (attribute.ExplicitWhenValueIsMissing is { } whenMissing)
             policy = policy with { WhenValueIsMissing = whenMissing };
-        if (AcceptAnyValue && !policy.MissingValueChoice.IsMade)
+        if (AcceptAnyValue && !policy.MissingValueFlag.IsSet)
             policy = policy with { WhenValueIsMissing = WhenValueIsMissing.Proceed };
-        return attribute.OwnMode is null && attribute.OwnPermits is null ? policy : WithKind(policy, attribute);
+        return attribute.ExplicitMode is null && attribute.ExplicitPermits is null ? policy : WithLockType(policy, attribute);
     }
 
     private string FormatRemedy(string name)
@@ -94,14 +94,14 @@ public sealed class LockPolicies
         return $"Use one of the registered policies ({registered}), or register it with {registration}.";
     }
 
-    private static LockPolicy WithKind(LockPolicy policy, LockedAttribute attribute)
+    private static LockPolicy WithLockType(LockPolicy policy, LockedAttribute attribute)
     {
         try
         {
             // Reset the mode first, so that no intermediate policy has both a read or write mode and permits.
             var exclusive = policy with { Mode = LockMode.Exclusive };
-            var withPermits = exclusive with { Permits = attribute.OwnPermits ?? policy.Permits };
-            return withPermits with { Mode = attribute.OwnMode ?? policy.Mode };
+            var withPermits = exclusive with { Permits = attribute.ExplicitPermits ?? policy.Permits };
+            return withPermits with { Mode = attribute.ExplicitMode ?? policy.Mode };
         }
         catch (ArgumentOutOfRangeException outOfRange)
         {
@@ -110,9 +110,9 @@ public sealed class LockPolicies
                 : $"one of {string.Join(", ", Enum.GetNames<LockMode>())}";
             throw new ArgumentException($"{outOfRange.ParamName} of [Locked] must be {allowed}; it is {outOfRange.ActualValue}.", outOfRange);
         }
-        catch (ArgumentException bothKinds)
+        catch (ArgumentException conflict)
         {
-            throw new ArgumentException($"{bothKinds.Message} Check the settings of [Locked] and of its policy.", bothKinds);
+            throw new ArgumentException($"{conflict.Message} Check the settings of [Locked] and of its policy.", conflict);
         }
     }
 

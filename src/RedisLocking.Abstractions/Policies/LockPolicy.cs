@@ -26,8 +26,8 @@ public sealed record LockPolicy
         get;
         init
         {
-            field = Known(value, nameof(Mode));
-            ThrowIfBothKinds();
+            field = EnsureDefined(value, nameof(Mode));
+            ThrowIfModeConflictsWithPermits();
         }
     }
 
@@ -43,7 +43,7 @@ public sealed record LockPolicy
             field = value is >= 0 and <= ILockProvider.MaxPermits
                 ? value
                 : throw new ArgumentOutOfRangeException(nameof(Permits), value, $"{nameof(Permits)} must be 1 to 1,000,000, or 0 for no semaphore.");
-            ThrowIfBothKinds();
+            ThrowIfModeConflictsWithPermits();
         }
     }
 
@@ -104,7 +104,7 @@ public sealed record LockPolicy
     public WhenUnavailable WhenUnavailable
     {
         get;
-        init => field = Known(value, nameof(WhenUnavailable));
+        init => field = EnsureDefined(value, nameof(WhenUnavailable));
     }
 
     /// <summary>Gets what happens if the request has no value for a placeholder.</summary>
@@ -118,8 +118,8 @@ public sealed record LockPolicy
         get;
         init
         {
-            field = Known(value, nameof(WhenValueIsMissing));
-            MissingValueChoice = new Choice(IsMade: true);
+            field = EnsureDefined(value, nameof(WhenValueIsMissing));
+            MissingValueFlag = new SettingFlag(IsSet: true);
         }
     }
 
@@ -129,7 +129,7 @@ public sealed record LockPolicy
     public WhenLost WhenLost
     {
         get;
-        init => field = Known(value, nameof(WhenLost));
+        init => field = EnsureDefined(value, nameof(WhenLost));
     }
 
     /// <summary>
@@ -137,9 +137,9 @@ public sealed record LockPolicy
     /// </summary>
     public LeaseOptions Lease { get; private init; } = new();
 
-    internal Choice MissingValueChoice { get; private init; }
+    internal SettingFlag MissingValueFlag { get; private init; }
 
-    private void ThrowIfBothKinds()
+    private void ThrowIfModeConflictsWithPermits()
     {
         if (Mode != LockMode.Exclusive && Permits > 0)
         {
@@ -148,16 +148,16 @@ public sealed record LockPolicy
         }
     }
 
-    private static T Known<T>(T value, string option)
+    private static T EnsureDefined<T>(T value, string option)
         where T : struct, Enum =>
         Enum.IsDefined(value)
             ? value
             : throw new ArgumentOutOfRangeException(option, value, $"{option} must be one of {string.Join(", ", Enum.GetNames<T>())}.");
 
     /// <summary>Records whether an option was set explicitly. All instances are equal, so that this doesn't affect the equality of policies.</summary>
-    internal readonly record struct Choice(bool IsMade)
+    internal readonly record struct SettingFlag(bool IsSet)
     {
-        public bool Equals(Choice other) => true;
+        public bool Equals(SettingFlag other) => true;
 
         public override int GetHashCode() => 0;
     }

@@ -37,16 +37,16 @@ public sealed class LockedAttribute : Attribute
     /// <value>If not set, the policy's value applies. Can't be combined with <see cref="Permits"/>.</value>
     public LockMode Mode
     {
-        get => OwnMode ?? LockMode.Exclusive;
-        set => OwnMode = value;
+        get => ExplicitMode ?? LockMode.Exclusive;
+        set => ExplicitMode = value;
     }
 
     /// <summary>Gets or sets the number of permits, which makes the locks semaphores. Overrides <see cref="LockPolicy.Permits"/>.</summary>
     /// <value>A value from 1 to 1,000,000, or 0 for no semaphore. If not set, the policy's value applies. Can't be combined with <see cref="Mode"/>.</value>
     public int Permits
     {
-        get => OwnPermits ?? 0;
-        set => OwnPermits = value;
+        get => ExplicitPermits ?? 0;
+        set => ExplicitPermits = value;
     }
 
     /// <summary>Gets or sets how long to wait for the locks, in milliseconds. Overrides <see cref="LockPolicy.Wait"/>.</summary>
@@ -69,16 +69,16 @@ public sealed class LockedAttribute : Attribute
     /// <value>A value from 0 to 86,400,000 (24 hours). If not set, the policy's value applies.</value>
     public int MinHoldMilliseconds
     {
-        get => (int)(OwnMinHold?.TotalMilliseconds ?? 0);
-        set => OwnMinHold = TimeSpan.FromMilliseconds(value);
+        get => (int)(ExplicitMinHold?.TotalMilliseconds ?? 0);
+        set => ExplicitMinHold = TimeSpan.FromMilliseconds(value);
     }
 
     /// <summary>Gets or sets what happens if the request has no value for a placeholder. Overrides <see cref="LockPolicy.WhenValueIsMissing"/>.</summary>
     /// <value>If not set, the policy's value applies.</value>
     public WhenValueIsMissing WhenValueIsMissing
     {
-        get => OwnWhenValueIsMissing ?? WhenValueIsMissing.Reject;
-        set => OwnWhenValueIsMissing = value;
+        get => ExplicitWhenValueIsMissing ?? WhenValueIsMissing.Reject;
+        set => ExplicitWhenValueIsMissing = value;
     }
 
     /// <summary>
@@ -116,13 +116,13 @@ public sealed class LockedAttribute : Attribute
     /// </value>
     public bool ShareHeld { get; set; }
 
-    internal LockMode? OwnMode { get; private set; }
+    internal LockMode? ExplicitMode { get; private set; }
 
-    internal int? OwnPermits { get; private set; }
+    internal int? ExplicitPermits { get; private set; }
 
-    internal TimeSpan? OwnMinHold { get; private set; }
+    internal TimeSpan? ExplicitMinHold { get; private set; }
 
-    internal WhenValueIsMissing? OwnWhenValueIsMissing { get; private set; }
+    internal WhenValueIsMissing? ExplicitWhenValueIsMissing { get; private set; }
 
     /// <summary>Gets the value of <see cref="WaitMilliseconds"/>, or null if it isn't set.</summary>
     public TimeSpan? Wait { get; private set; }

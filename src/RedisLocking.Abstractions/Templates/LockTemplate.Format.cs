@@ -11,10 +11,10 @@ namespace RedisLocking;
 public sealed partial class LockTemplate
 {
     // A byte-swapped byte order mark, for which string.Normalize throws.
-    private const char NoCharacter = '\uFFFE';
+    private const char ReversedByteOrderMark = '\uFFFE';
 
     // The length of the prefix that precedes the hash of a long name. It occupies at most 600 bytes, which leaves room for the hash.
-    private const int KeptCharacters = 200;
+    private const int PrefixLength = 200;
 
     private static readonly SearchValues<char> Braces = SearchValues.Create("{}");
 
@@ -27,10 +27,10 @@ public sealed partial class LockTemplate
     /// <exception cref="ArgumentException">The number of values differs from the number of placeholders.</exception>
     public LockName Format(params ReadOnlySpan<string?> values)
     {
-        var text = JoinTruncated(Modify(values, Usable));
+        var text = JoinTruncated(Modify(values, ApplyModifiersAndValidate));
         return Fits(text)
             ? new LockName(text)
-            : throw new LockTemplateValueException(Longest(values), $"makes the name of the lock longer than {LockName.MaxBytes} bytes");
+            : throw new LockTemplateValueException(FindPlaceholderWithLongestValue(values), $"makes the name of the lock longer than {LockName.MaxBytes} bytes");
     }
 
     /// <summary>
@@ -43,35 +43,35 @@ public sealed partial class LockTemplate
     /// <exception cref="ArgumentException">The number of values differs from the number of placeholders.</exception>
     public LockName FormatAnyValue(params ReadOnlySpan<string?> values)
     {
-        var modified = Modify(values, static (placeholder, value) => placeholder.Apply(IsUnicode(value) ? value : Repaired(value)));
+        var modified = Modify(values, static (placeholder, value) => placeholder.Apply(IsValidUnicode(value) ? value : ReplaceInvalidUnicode(value)));
         var text = JoinTruncated(modified);
         if (Fits(text))
             return new LockName(text);
 
         // An escaped value never contains two consecutive percent signs, so a shorter value can't produce this name.
-        var kept = char.IsHighSurrogate(text[KeptCharacters - 1]) ? KeptCharacters - 1 : KeptCharacters;
-        return new LockName($"{text.AsSpan(0, kept)}%%{HashFullName(modified)}");
+        var prefixLength = char.IsHighSurrogate(text[PrefixLength - 1]) ? PrefixLength - 1 : PrefixLength;
+        return new LockName($"{text.AsSpan(0, prefixLength)}%%{HashFullName(modified)}");
     }
 
     private static bool Fits(string name) => Encoding.UTF8.GetByteCount(name) <= LockName.MaxBytes;
 
-    private static bool IsUnicode(string value) => Utf16.IndexOfLoneSurrogate(value) < 0 && !value.Contains(NoCharacter);
+    private static bool IsValidUnicode(string value) => Utf16.IndexOfLoneSurrogate(value) < 0 && !value.Contains(ReversedByteOrderMark);
 
-    private static string Repaired(string value) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(value)).Replace(NoCharacter, '\uFFFD');
+    private static string ReplaceInvalidUnicode(string value) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(value)).Replace(ReversedByteOrderMark, '\uFFFD');
 
-    private static string Usable(LockPlaceholder placeholder, string value)
+    private static string ApplyModifiersAndValidate(LockPlaceholder placeholder, string value)
     {
-        if (!IsUnicode(value))
+        if (!IsValidUnicode(value))
             throw new LockTemplateValueException(placeholder, "is not valid Unicode");
 
-        var usable = placeholder.Apply(value);
-        foreach (var character in usable)
+        var modified = placeholder.Apply(value);
+        foreach (var character in modified)
         {
             if (char.IsControl(character))
                 throw new LockTemplateValueException(placeholder, "holds a control character");
         }
 
-        return usable.AsSpan().ContainsAny(Braces) ? throw new LockTemplateValueException(placeholder, "holds a brace") : usable;
+        return modified.AsSpan().ContainsAny(Braces) ? throw new LockTemplateValueException(placeholder, "holds a brace") : modified;
     }
 
     private string[] Modify(ReadOnlySpan<string?> values, Func<LockPlaceholder, string, string> modify)
@@ -97,16 +97,16 @@ public sealed partial class LockTemplate
     private string JoinTruncated(string[] values)
     {
         if (values.Length == 0)
-            return _start;
+            return _prefix;
 
         // The buffer starts on the stack, so only the name itself is allocated.
         var name = new DefaultInterpolatedStringHandler(0, 0, CultureInfo.InvariantCulture, stackalloc char[256]);
-        name.AppendLiteral(_start);
+        name.AppendLiteral(_prefix);
         for (var index = 0; index < values.Length; index++)
         {
             var length = Math.Min(values[index].Length, LockName.MaxBytes + 1);
             name.AppendLiteral(NameValue.Escape(values[index][..length]));
-            name.AppendLiteral(_after[index]);
+            name.AppendLiteral(_suffixes[index]);
         }
 
         return name.ToStringAndClear();
@@ -115,17 +115,17 @@ public sealed partial class LockTemplate
     private string HashFullName(string[] values)
     {
         using var hasher = new NameHasher();
-        hasher.AppendLiteral(_start);
+        hasher.AppendLiteral(_prefix);
         for (var index = 0; index < values.Length; index++)
         {
             hasher.AppendEscaped(values[index]);
-            hasher.AppendLiteral(_after[index]);
+            hasher.AppendLiteral(_suffixes[index]);
         }
 
         return hasher.GetHexHash();
     }
 
-    private LockPlaceholder Longest(ReadOnlySpan<string?> values)
+    private LockPlaceholder FindPlaceholderWithLongestValue(ReadOnlySpan<string?> values)
     {
         var longest = 0;
         for (var index = 1; index < values.Length; index++)

@@ -27,16 +27,16 @@ namespace RedisLocking;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class LockTemplate
 {
-    private readonly string _start;
+    private readonly string _prefix;
     private readonly LockPlaceholder[] _placeholders;
-    private readonly string[] _after;
+    private readonly string[] _suffixes;
 
-    internal LockTemplate(string text, string start, LockPlaceholder[] placeholders, string[] after)
+    internal LockTemplate(string text, string prefix, LockPlaceholder[] placeholders, string[] suffixes)
     {
         Text = text;
-        _start = start;
+        _prefix = prefix;
         _placeholders = placeholders;
-        _after = after;
+        _suffixes = suffixes;
         Placeholders = Array.AsReadOnly(placeholders);
     }
 
@@ -55,7 +55,7 @@ public sealed partial class LockTemplate
     public static LockTemplate Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return TemplateParser.Parse(text, out var template) is { } mistake ? throw new FormatException(mistake) : template!;
+        return TemplateParser.Parse(text, out var template) is { } error ? throw new FormatException(error) : template!;
     }
 
     /// <summary>Attempts to parse a template, and returns false if it's invalid. To get the reason, call <see cref="Parse"/>.</summary>

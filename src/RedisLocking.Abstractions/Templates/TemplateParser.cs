@@ -18,24 +18,24 @@ internal sealed class TemplateParser
     public static string? Parse(string text, out LockTemplate? template)
     {
         var parser = new TemplateParser(text);
-        var mistake = parser.FindMistake();
-        template = mistake is null ? parser.Build() : null;
-        return mistake is null ? null : $"The lock template '{Printable.Text(text, 256)}' {mistake}";
+        var error = parser.ReadTemplate();
+        template = error is null ? parser.Build() : null;
+        return error is null ? null : $"The lock template '{Printable.Text(text, 256)}' {error}";
     }
 
     private LockTemplate Build() => new(_text, _literals[0], [.. _placeholders], [.. _literals.Skip(1)]);
 
-    private string? FindMistake()
+    private string? ReadTemplate()
     {
         if (_text.Length == 0)
             return "is empty. Specify text with placeholders, such as 'order:{id}'.";
-        if (Utf16.IndexOfLoneSurrogate(_text) is var half and >= 0)
-            return $"is not valid Unicode: it has an unpaired surrogate at index {half}.";
+        if (Utf16.IndexOfLoneSurrogate(_text) is var surrogateIndex and >= 0)
+            return $"is not valid Unicode: it has an unpaired surrogate at index {surrogateIndex}.";
 
         while (_position < _text.Length)
         {
-            if (ReadNext() is { } mistake)
-                return mistake;
+            if (ReadNext() is { } error)
+                return error;
         }
 
         EndLiteral();
@@ -99,7 +99,7 @@ internal sealed class TemplateParser
         for (var index = 0; index < modifiers.Length; index++)
         {
             if (ValueModifiers.Find(modifiers[index]) is not { } function)
-                return $"has the unknown modifier '{modifiers[index]}' in {text} at index {open}; the modifiers are {ValueModifiers.NamesForPeople}.";
+                return $"has the unknown modifier '{modifiers[index]}' in {text} at index {open}; the modifiers are {ValueModifiers.DisplayNames}.";
             functions[index] = function;
         }
 

@@ -7,7 +7,7 @@ namespace RedisLocking.Templates;
 /// <summary>The modifiers that can follow a <c>|</c> in a placeholder. Each takes and returns valid Unicode.</summary>
 internal static class ValueModifiers
 {
-    public const string NamesForPeople = "lower, upper, trim, hash";
+    public const string DisplayNames = "lower, upper, trim, hash";
 
     private static readonly FrozenDictionary<string, Func<string, string>> ByName = new Dictionary<string, Func<string, string>>(StringComparer.Ordinal)
     {

@@ -11,7 +11,7 @@ namespace RedisLocking.Analyzers.Endpoints;
 internal sealed class ActionAnalyzer : DiagnosticAnalyzer
 {
     /// <summary>The key of the diagnostic property that indicates to the code fix that the lock is declared on the controller.</summary>
-    public const string OfController = "controller";
+    public const string ControllerLockKey = "controller";
 
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rules.UnknownPlaceholder, Rules.LockedGet];
 
@@ -33,40 +33,40 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
         if (action is not { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false }
             || action.ContainingType is not { IsAbstract: false } controller
             || !endpoints.IsController(controller)
-            || action.GetAttributes().Any(attribute => EndpointTypes.IsOfMvc(attribute, "NonActionAttribute")))
+            || action.GetAttributes().Any(attribute => EndpointTypes.IsMvcAttribute(attribute, "NonActionAttribute")))
             return;
 
         // A Key on the controller isn't checked, because it might be optional or intended for only some actions.
-        var place = action.Locations[0];
-        Check(WrittenTemplate.In(types.IdempotencyOn(action), "Key", place, context.CancellationToken));
+        var location = action.Locations[0];
+        Check(TemplateLiteral.FindAll(types.FindIdempotentAttribute(action), "Key", location, context.CancellationToken));
         if (FindLock(action, controller, types) is not { } locked)
             return;
 
-        var isOwn = types.LockOn(action) is not null;
-        if (LockingTypes.IsTakenByGet(locked) && action.GetAttributes().Any(attribute => EndpointTypes.IsOfMvc(attribute, "HttpGetAttribute")))
+        var isOnAction = types.FindLockedAttribute(action) is not null;
+        if (LockingTypes.AppliesToGet(locked) && action.GetAttributes().Any(attribute => EndpointTypes.IsMvcAttribute(attribute, "HttpGetAttribute")))
         {
-            var properties = isOwn ? ImmutableDictionary<string, string?>.Empty : ImmutableDictionary<string, string?>.Empty.Add(OfController, "");
-            context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, place, properties, $"The action {action.Name}", Rules.SayDisableLocking));
+            var properties = isOnAction ? ImmutableDictionary<string, string?>.Empty : ImmutableDictionary<string, string?>.Empty.Add(ControllerLockKey, "");
+            context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, location, properties, $"The action {action.Name}", Rules.DisableLockingAdvice));
         }
 
-        var templates = WrittenTemplate.In(locked, place, context.CancellationToken);
-        Check(isOwn ? templates : templates.Select(template => template with { Location = place }));
+        var templates = TemplateLiteral.FindAll(locked, location, context.CancellationToken);
+        Check(isOnAction ? templates : templates.Select(template => template with { Location = location }));
 
-        void Check(IEnumerable<WrittenTemplate> written) =>
-            PlaceholderMistake.Report(written, placeholder => Placeholders().FindMistake(placeholder), context.ReportDiagnostic);
+        void Check(IEnumerable<TemplateLiteral> written) =>
+            PlaceholderError.Report(written, placeholder => CreatePlaceholders().Validate(placeholder), context.ReportDiagnostic);
 
-        EndpointPlaceholders Placeholders() =>
-            new(ActionRoute.Find(action, controller, endpoints), Inputs(action, controller, context.CancellationToken), isAction: true);
+        EndpointPlaceholders CreatePlaceholders() =>
+            new(ActionRoute.Find(action, controller, endpoints), FindInputs(action, controller, context.CancellationToken), isAction: true);
     }
 
     private static AttributeData? FindLock(IMethodSymbol action, INamedTypeSymbol controller, LockingTypes types)
     {
         if (HasLockAttribute(action))
-            return types.LockOn(action);
+            return types.FindLockedAttribute(action);
         for (var declaring = controller; declaring is not null; declaring = declaring.BaseType)
         {
             if (HasLockAttribute(declaring))
-                return types.LockOn(declaring);
+                return types.FindLockedAttribute(declaring);
         }
 
         return null;
@@ -76,13 +76,13 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
     }
 
     // Returns null if the action might read the request directly or through bound properties, because its inputs are then unknown.
-    private static HandlerInputs? Inputs(IMethodSymbol action, INamedTypeSymbol controller, CancellationToken cancellationToken)
+    private static HandlerInputs? FindInputs(IMethodSymbol action, INamedTypeSymbol controller, CancellationToken cancellationToken)
     {
-        var looksAtRequest = action.DeclaringSyntaxReferences
+        var readsRequest = action.DeclaringSyntaxReferences
             .SelectMany(reference => reference.GetSyntax(cancellationToken).DescendantTokens())
             .Any(token => token.IsKind(SyntaxKind.IdentifierToken) && token.ValueText is "Request" or "HttpContext" or "RouteData" or "ControllerContext");
         var hasBoundProperties = controller.GetMembers().OfType<IPropertySymbol>().Any(property => property.GetAttributes().Any())
-            || controller.GetAttributes().Any(attribute => EndpointTypes.IsOfMvc(attribute, "BindPropertiesAttribute"));
-        return looksAtRequest || hasBoundProperties ? null : new HandlerInputs(action, isAction: true);
+            || controller.GetAttributes().Any(attribute => EndpointTypes.IsMvcAttribute(attribute, "BindPropertiesAttribute"));
+        return readsRequest || hasBoundProperties ? null : new HandlerInputs(action, isAction: true);
     }
 }

@@ -23,7 +23,7 @@ internal static class ActionRoute
         }
 
         // An action without templates uses conventional routing.
-        return templates.Count == 0 ? null : (string.Join("', '", Enumerable.Reverse(templates)), [.. templates.SelectMany(RouteParameters.Of)]);
+        return templates.Count == 0 ? null : (string.Join("', '", Enumerable.Reverse(templates)), [.. templates.SelectMany(RouteParameters.Parse)]);
     }
 
     // Returns false for a custom attribute, whose template is unknown.

@@ -13,16 +13,16 @@ internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<str
     // These route values come from the [controller] and [action] tokens or from routing conventions.
     private static readonly string[] ImplicitRouteValues = ["controller", "action", "area", "page", "handler"];
 
-    public PlaceholderMistake? FindMistake(LockPlaceholder placeholder)
+    public PlaceholderError? Validate(LockPlaceholder placeholder)
     {
         if (placeholder.Source is null)
-            return FindInRouteOrQuery(placeholder);
+            return ValidateRouteOrQuery(placeholder);
 
 #pragma warning disable CS8524 // Without a default arm, the compiler reports a new source that is missing here.
         return PlaceholderSources.Find(placeholder.Source) switch
         {
-            PlaceholderSource.Route => FindInRoute(placeholder),
-            PlaceholderSource.Body => FindInBody(placeholder),
+            PlaceholderSource.Route => ValidateRoute(placeholder),
+            PlaceholderSource.Body => ValidateBody(placeholder),
             PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form => null,
             PlaceholderSource.Cookie or PlaceholderSource.Claim or PlaceholderSource.Value => null,
             null => DescribeUnknownSource(placeholder, placeholder.Source),
@@ -30,56 +30,56 @@ internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<str
 #pragma warning restore CS8524
     }
 
-    private static PlaceholderMistake DescribeUnknownSource(LockPlaceholder placeholder, string source)
+    private static PlaceholderError DescribeUnknownSource(LockPlaceholder placeholder, string source)
     {
         var closestSource = Spelling.FindClosest(source, PlaceholderSources.Names);
-        var replacement = closestSource is null ? null : PlaceholderMistake.Rewrite(placeholder, closestSource, placeholder.Path);
-        return new PlaceholderMistake(
+        var replacement = closestSource is null ? null : PlaceholderError.Rewrite(placeholder, closestSource, placeholder.Path);
+        return new PlaceholderError(
             $"has the unknown source '{source}'; the sources are {PlaceholderSources.FormatNames()}; without a source, the route is searched, then the query",
             replacement);
     }
 
-    private PlaceholderMistake? FindInRoute(LockPlaceholder placeholder)
+    private PlaceholderError? ValidateRoute(LockPlaceholder placeholder)
     {
-        var mightBeInRoutePrefix = isAction && inputs?.Takes(placeholder.Path) is not false;
+        var mightBeInRoutePrefix = isAction && inputs?.MightRead(placeholder.Path) is not false;
         if (route is not { } known || IsInRoute(known.Parameters, placeholder.Path) || mightBeInRoutePrefix)
             return null;
 
         var closest = Spelling.FindClosest(placeholder.Path, known.Parameters);
-        return new PlaceholderMistake(
-            $"has no value: the route '{known.Text}' {OwnedNames.List("parameter", known.Parameters)}",
-            closest is null ? null : PlaceholderMistake.Rewrite(placeholder, "route", closest));
+        return new PlaceholderError(
+            $"has no value: the route '{known.Text}' {NameList.Format("parameter", known.Parameters)}",
+            closest is null ? null : PlaceholderError.Rewrite(placeholder, "route", closest));
     }
 
-    private PlaceholderMistake? FindInRouteOrQuery(LockPlaceholder placeholder)
+    private PlaceholderError? ValidateRouteOrQuery(LockPlaceholder placeholder)
     {
-        if (route is not { } known || inputs is null || IsInRoute(known.Parameters, placeholder.Path) || inputs.Takes(placeholder.Path))
+        if (route is not { } known || inputs is null || IsInRoute(known.Parameters, placeholder.Path) || inputs.MightRead(placeholder.Path))
             return null;
 
         var inBody = inputs.Bodies.Any(body => BodyShape.HasValue(body, placeholder.Path.Split('.')));
-        var withSource = PlaceholderMistake.Rewrite(placeholder, inBody ? "body" : "query", placeholder.Path);
+        var withSource = PlaceholderError.Rewrite(placeholder, inBody ? "body" : "query", placeholder.Path);
         var closest = Spelling.FindClosest(placeholder.Path, [.. known.Parameters.Union(inputs.Names, StringComparer.OrdinalIgnoreCase)]);
-        var replacement = closest is null ? withSource : PlaceholderMistake.Rewrite(placeholder, null, closest);
+        var replacement = closest is null ? withSource : PlaceholderError.Rewrite(placeholder, null, closest);
         var advice = inBody ? $"a value of the body is written {withSource}" : $"a value of the query that only the lock needs is written {withSource}";
-        return new PlaceholderMistake(
-            $"has no value: the route '{known.Text}' {OwnedNames.List("parameter", known.Parameters)}, "
+        return new PlaceholderError(
+            $"has no value: the route '{known.Text}' {NameList.Format("parameter", known.Parameters)}, "
             + $"and the handler takes no '{placeholder.Path}' from the query; {advice}",
             replacement);
     }
 
-    private PlaceholderMistake? FindInBody(LockPlaceholder placeholder)
+    private PlaceholderError? ValidateBody(LockPlaceholder placeholder)
     {
         var path = placeholder.Path.Split('.');
         if (path.Contains("", StringComparer.Ordinal))
-            return new PlaceholderMistake("has a path with an empty step; it is written {body:user.email}");
-        if (inputs is null or { IsOpen: true } or { Bodies.Count: 0 } || inputs.Bodies.Any(body => BodyShape.MayHave(body, path)))
+            return new PlaceholderError("has a path with an empty step; it is written {body:user.email}");
+        if (inputs is null or { HasUnknownInputs: true } or { Bodies.Count: 0 } || inputs.Bodies.Any(body => BodyShape.MightHave(body, path)))
             return null;
 
-        var bodies = string.Join(", and ", inputs.Bodies.Select(body => $"{body.Name} {OwnedNames.List("property", BodyShape.Names(body) ?? [])}"));
-        var closest = path.Length == 1 && inputs.Bodies.Count == 1 ? Spelling.FindClosest(path[0], BodyShape.Names(inputs.Bodies.First()) ?? []) : null;
-        return new PlaceholderMistake(
+        var bodies = string.Join(", and ", inputs.Bodies.Select(body => $"{body.Name} {NameList.Format("property", BodyShape.GetNames(body) ?? [])}"));
+        var closest = path.Length == 1 && inputs.Bodies.Count == 1 ? Spelling.FindClosest(path[0], BodyShape.GetNames(inputs.Bodies.First()) ?? []) : null;
+        return new PlaceholderError(
             $"is not a value that the handler reads from the body: {bodies}",
-            closest is null ? null : PlaceholderMistake.Rewrite(placeholder, "body", closest));
+            closest is null ? null : PlaceholderError.Rewrite(placeholder, "body", closest));
     }
 
     private bool IsInRoute(IReadOnlyCollection<string> parameters, string name) =>

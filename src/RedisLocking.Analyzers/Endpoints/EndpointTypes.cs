@@ -30,12 +30,12 @@ internal sealed class EndpointTypes
             : null;
 
     /// <summary>Determines whether the method is <c>MapPost(pattern, handler)</c> or a similar method.</summary>
-    public bool IsMap(IMethodSymbol method) => MapMethods.Contains(method.Name) && LockingTypes.Same(method.ContainingType, _routeBuilderExtensions);
+    public bool IsMap(IMethodSymbol method) => MapMethods.Contains(method.Name) && LockingTypes.AreSame(method.ContainingType, _routeBuilderExtensions);
 
-    public bool IsMapGroup(IMethodSymbol method) => method.Name == "MapGroup" && LockingTypes.Same(method.ContainingType, _routeBuilderExtensions);
+    public bool IsMapGroup(IMethodSymbol method) => method.Name == "MapGroup" && LockingTypes.AreSame(method.ContainingType, _routeBuilderExtensions);
 
     /// <summary>Determines whether the type is <c>WebApplication</c>. Routes that are mapped directly on it have no prefix.</summary>
-    public bool IsApplication(ITypeSymbol? type) => LockingTypes.Same(type, _application);
+    public bool IsApplication(ITypeSymbol? type) => LockingTypes.AreSame(type, _application);
 
     public bool IsController(INamedTypeSymbol type) => IsDerived(type, _controller);
 
@@ -49,17 +49,17 @@ internal sealed class EndpointTypes
         && !method.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "NonHandlerAttribute");
 
     public bool IsRouteTemplate(AttributeData attribute) =>
-        attribute.AttributeClass?.AllInterfaces.Any(implemented => LockingTypes.Same(implemented, _routeTemplate)) is true;
+        attribute.AttributeClass?.AllInterfaces.Any(implemented => LockingTypes.AreSame(implemented, _routeTemplate)) is true;
 
     /// <summary>Determines whether the attribute is the built-in MVC attribute with the specified name.</summary>
-    public static bool IsOfMvc(AttributeData attribute, string name) =>
+    public static bool IsMvcAttribute(AttributeData attribute, string name) =>
         attribute.AttributeClass is { } type && type.Name == name && type.ContainingNamespace.ToDisplayString() == "Microsoft.AspNetCore.Mvc";
 
     private static bool IsDerived(INamedTypeSymbol type, INamedTypeSymbol? from)
     {
         for (var parent = type.BaseType; parent is not null; parent = parent.BaseType)
         {
-            if (LockingTypes.Same(parent, from))
+            if (LockingTypes.AreSame(parent, from))
                 return true;
         }
 

@@ -6,10 +6,10 @@ namespace RedisLocking.Analyzers.Endpoints;
 internal sealed class HandlerInputs
 {
     // A handler with a parameter of one of these types can read any part of the request.
-    private static readonly HashSet<string> WholeRequests =
+    private static readonly HashSet<string> RawRequestTypes =
         new(StringComparer.Ordinal) { "HttpContext", "HttpRequest", "HttpResponse", "Stream", "PipeReader" };
 
-    private static readonly HashSet<string> NoInputs = new(StringComparer.Ordinal) { "CancellationToken", "ClaimsPrincipal" };
+    private static readonly HashSet<string> NonInputTypes = new(StringComparer.Ordinal) { "CancellationToken", "ClaimsPrincipal" };
 
     private readonly List<string> _names = [];
     private readonly List<INamedTypeSymbol> _bodies = [];
@@ -21,7 +21,7 @@ internal sealed class HandlerInputs
     }
 
     /// <summary>Gets whether the handler might read values other than the ones that its parameters declare.</summary>
-    public bool IsOpen { get; private set; }
+    public bool HasUnknownInputs { get; private set; }
 
     /// <summary>Gets the names of the parameters that are bound from the route or the query string.</summary>
     public IReadOnlyCollection<string> Names => _names;
@@ -29,7 +29,7 @@ internal sealed class HandlerInputs
     /// <summary>Gets the types to which the body might be deserialized. The collection is empty if no parameter is bound from the body.</summary>
     public IReadOnlyCollection<INamedTypeSymbol> Bodies => _bodies;
 
-    public bool Takes(string name) => IsOpen || _names.Contains(name, StringComparer.OrdinalIgnoreCase);
+    public bool MightRead(string name) => HasUnknownInputs || _names.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     private void Add(IParameterSymbol parameter, bool isAction)
     {
@@ -47,19 +47,19 @@ internal sealed class HandlerInputs
                 _names.Add(source.NamedArguments.FirstOrDefault(argument => argument.Key == "Name").Value.Value as string ?? parameter.Name);
                 return;
             case not null:
-                IsOpen = true;
+                HasUnknownInputs = true;
                 return;
         }
 
         var hasAsParameters = parameter.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "AsParametersAttribute");
         if (IsSimple(type))
             _names.Add(parameter.Name);
-        else if (hasAsParameters || WholeRequests.Contains(type.Name) || HasCustomBinding(type))
-            IsOpen = true;
-        else if (type.TypeKind == TypeKind.Interface || NoInputs.Contains(type.Name))
+        else if (hasAsParameters || RawRequestTypes.Contains(type.Name) || HasCustomBinding(type))
+            HasUnknownInputs = true;
+        else if (type.TypeKind == TypeKind.Interface || NonInputTypes.Contains(type.Name))
             return;
         else if (isAction || type is not INamedTypeSymbol body)
-            IsOpen = true; // A model binder can fill it from any source.
+            HasUnknownInputs = true; // A model binder can fill it from any source.
         else
             _bodies.Add(body);
     }

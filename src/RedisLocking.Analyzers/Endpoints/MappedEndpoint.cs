@@ -11,41 +11,41 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
     public string Name => map.TargetMethod.Name;
 
     /// <summary>Gets the lambda, local function or method that handles requests, or null if it's unknown.</summary>
-    public IMethodSymbol? Handler { get; } = HandlerOf(map);
+    public IMethodSymbol? Handler { get; } = FindHandler(map);
 
     /// <summary>Returns the route pattern including its group prefixes, or null if any part of it is unknown.</summary>
-    public string? Route() =>
-        Argument(map, "pattern") is { ConstantValue: { HasValue: true, Value: string pattern } }
-        && PrefixOf(map.Arguments[0].Value) is { } prefix
+    public string? FindRoute() =>
+        FindArgument(map, "pattern") is { ConstantValue: { HasValue: true, Value: string pattern } }
+        && FindPrefix(map.Arguments[0].Value) is { } prefix
             ? $"{prefix.TrimEnd('/')}/{pattern.TrimStart('/')}"
             : null;
 
     /// <summary>Returns the effective lock, or null if there is none. Chained conventions take precedence over the handler's attributes.</summary>
-    public (Location Place, IReadOnlyList<WrittenTemplate> Templates)? FindLock(CancellationToken cancellationToken)
+    public (Location Place, IReadOnlyList<TemplateLiteral> Templates)? FindLock(CancellationToken cancellationToken)
     {
         if (FindLastConvention(method => types.IsRequireLock(method) || types.IsDisableLocking(method)) is { } convention)
         {
             return types.IsRequireLock(convention.TargetMethod)
-                ? (NameIn(convention).GetLocation(), [.. TemplatesOf(convention)])
+                ? (GetNameSyntax(convention).GetLocation(), [.. GetTemplates(convention)])
                 : null;
         }
 
-        if (types.LockOn(Handler) is not { } locked || Handler!.GetAttributes().Any(attribute => types.IsDisableLocking(attribute.AttributeClass)))
+        if (types.FindLockedAttribute(Handler) is not { } locked || Handler!.GetAttributes().Any(attribute => types.IsDisableLocking(attribute.AttributeClass)))
             return null;
-        var handler = (Argument(map, "handler") ?? map).Syntax;
+        var handler = (FindArgument(map, "handler") ?? map).Syntax;
         var attribute = locked.ApplicationSyntaxReference?.GetSyntax(cancellationToken);
         var place = attribute?.SyntaxTree == handler.SyntaxTree ? attribute : handler;
-        return (place.GetLocation(), [.. WrittenTemplate.In(locked, handler.GetLocation(), cancellationToken)]);
+        return (place.GetLocation(), [.. TemplateLiteral.FindAll(locked, handler.GetLocation(), cancellationToken)]);
     }
 
     /// <summary>Returns the effective idempotency <c>Key</c> template, if a chained convention or the handler specifies one.</summary>
-    public IEnumerable<WrittenTemplate> FindKey(CancellationToken cancellationToken) =>
-        FindLastConvention(types.IsOfIdempotency) is { } convention
-            ? convention.Arguments.Skip(1).SelectMany(argument => argument.Descendants()).SelectMany(WrittenTemplate.KeyIn)
-            : WrittenTemplate.In(types.IdempotencyOn(Handler), "Key", (Argument(map, "handler") ?? map).Syntax.GetLocation(), cancellationToken);
+    public IEnumerable<TemplateLiteral> FindKey(CancellationToken cancellationToken) =>
+        FindLastConvention(types.IsIdempotencyConvention) is { } convention
+            ? convention.Arguments.Skip(1).SelectMany(argument => argument.Descendants()).SelectMany(TemplateLiteral.FindKey)
+            : TemplateLiteral.FindAll(types.FindIdempotentAttribute(Handler), "Key", (FindArgument(map, "handler") ?? map).Syntax.GetLocation(), cancellationToken);
 
     // The last convention in a chain takes precedence, as in MapPost(…).RequireLock(…).DisableLocking().
-    private IInvocationOperation? FindLastConvention(Func<IMethodSymbol, bool> isWanted)
+    private IInvocationOperation? FindLastConvention(Func<IMethodSymbol, bool> predicate)
     {
         IInvocationOperation? last = null;
         IOperation value = map;
@@ -57,7 +57,7 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
                     value = conversion;
                     break;
                 case IArgumentOperation { Parameter.Ordinal: 0, Parent: IInvocationOperation { TargetMethod.IsExtensionMethod: true } call }:
-                    if (isWanted(call.TargetMethod))
+                    if (predicate(call.TargetMethod))
                         last = call;
                     value = call;
                     break;
@@ -67,12 +67,12 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         }
     }
 
-    private IEnumerable<WrittenTemplate> TemplatesOf(IInvocationOperation convention) =>
-        Argument(convention, "locked") is IObjectCreationOperation creation && types.IsLocked(creation.Type)
-            ? WrittenTemplate.In(creation.Arguments)
-            : WrittenTemplate.In(convention.Arguments);
+    private IEnumerable<TemplateLiteral> GetTemplates(IInvocationOperation convention) =>
+        FindArgument(convention, "locked") is IObjectCreationOperation creation && types.IsLocked(creation.Type)
+            ? TemplateLiteral.FindAll(creation.Arguments)
+            : TemplateLiteral.FindAll(convention.Arguments);
 
-    private string? PrefixOf(IOperation builder)
+    private string? FindPrefix(IOperation builder)
     {
         while (builder is IConversionOperation conversion)
             builder = conversion.Operand;
@@ -83,21 +83,21 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         {
             IInvocationOperation group when endpoints.IsMapGroup(group.TargetMethod) => GetGroupPrefix(group),
             IInvocationOperation { TargetMethod.IsExtensionMethod: true } convention
-                when LockingTypes.Same(convention.Type, convention.Arguments[0].Value.Type) => PrefixOf(convention.Arguments[0].Value),
-            ILocalReferenceOperation local => InitialValue(local) is { } value ? PrefixOf(value) : null,
+                when LockingTypes.AreSame(convention.Type, convention.Arguments[0].Value.Type) => FindPrefix(convention.Arguments[0].Value),
+            ILocalReferenceOperation local => FindInitialValue(local) is { } value ? FindPrefix(value) : null,
             _ => null,
         };
     }
 
     private string? GetGroupPrefix(IInvocationOperation group)
     {
-        if (Argument(group, "prefix") is not { ConstantValue: { HasValue: true, Value: string prefix } })
+        if (FindArgument(group, "prefix") is not { ConstantValue: { HasValue: true, Value: string prefix } })
             return null;
-        return PrefixOf(group.Arguments[0].Value) is { } outerPrefix ? $"{outerPrefix.TrimEnd('/')}/{prefix.Trim('/')}" : null;
+        return FindPrefix(group.Arguments[0].Value) is { } outerPrefix ? $"{outerPrefix.TrimEnd('/')}/{prefix.Trim('/')}" : null;
     }
 
     // Returns the initial value of a local variable, or null if the variable is assigned again.
-    private static IOperation? InitialValue(ILocalReferenceOperation reference)
+    private static IOperation? FindInitialValue(ILocalReferenceOperation reference)
     {
         IOperation root = reference;
         while (root.Parent is { } parent)
@@ -106,20 +106,20 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         IOperation? initial = null;
         foreach (var operation in root.Descendants())
         {
-            if (operation is IVariableDeclaratorOperation declarator && Same(declarator.Symbol))
+            if (operation is IVariableDeclaratorOperation declarator && IsSameLocal(declarator.Symbol))
                 initial = declarator.GetVariableInitializer()?.Value;
-            else if (operation is IAssignmentOperation { Target: ILocalReferenceOperation written } && Same(written.Local))
+            else if (operation is IAssignmentOperation { Target: ILocalReferenceOperation written } && IsSameLocal(written.Local))
                 return null;
         }
 
         return initial;
 
-        bool Same(ILocalSymbol local) => SymbolEqualityComparer.Default.Equals(local, reference.Local);
+        bool IsSameLocal(ILocalSymbol local) => SymbolEqualityComparer.Default.Equals(local, reference.Local);
     }
 
-    private static IMethodSymbol? HandlerOf(IInvocationOperation map)
+    private static IMethodSymbol? FindHandler(IInvocationOperation map)
     {
-        var value = Argument(map, "handler") ?? Argument(map, "requestDelegate");
+        var value = FindArgument(map, "handler") ?? FindArgument(map, "requestDelegate");
         while (value is IDelegateCreationOperation creation)
             value = creation.Target;
         return value switch
@@ -130,7 +130,7 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         };
     }
 
-    private static IOperation? Argument(IInvocationOperation call, string name)
+    private static IOperation? FindArgument(IInvocationOperation call, string name)
     {
         var value = call.Arguments.FirstOrDefault(argument => argument.Parameter?.Name == name)?.Value;
         while (value is IConversionOperation conversion)
@@ -138,6 +138,6 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         return value;
     }
 
-    private static SyntaxNode NameIn(IInvocationOperation call) =>
+    private static SyntaxNode GetNameSyntax(IInvocationOperation call) =>
         call.Syntax is InvocationExpressionSyntax { Expression: MemberAccessExpressionSyntax member } ? member.Name : call.Syntax;
 }

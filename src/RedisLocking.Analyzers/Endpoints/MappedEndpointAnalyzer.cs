@@ -32,17 +32,17 @@ internal sealed class MappedEndpointAnalyzer : DiagnosticAnalyzer
         var endpoint = new MappedEndpoint(call, types, endpoints);
         var locked = endpoint.FindLock(context.CancellationToken);
         if (locked is not null && endpoint.Name == "MapGet")
-            context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, locked.Value.Place, "This endpoint", Rules.SayDisableLocking));
+            context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, locked.Value.Place, "This endpoint", Rules.DisableLockingAdvice));
 
-        List<WrittenTemplate> templates = [.. locked?.Templates ?? [], .. endpoint.FindKey(context.CancellationToken)];
+        List<TemplateLiteral> templates = [.. locked?.Templates ?? [], .. endpoint.FindKey(context.CancellationToken)];
         if (templates.Count == 0)
             return;
 
-        var route = endpoint.Route();
+        var route = endpoint.FindRoute();
         var placeholders = new EndpointPlaceholders(
-            route is null ? null : (route, [.. RouteParameters.Of(route)]),
+            route is null ? null : (route, [.. RouteParameters.Parse(route)]),
             endpoint.Handler is { } handler ? new HandlerInputs(handler, isAction: false) : null,
             isAction: false);
-        PlaceholderMistake.Report(templates, placeholders.FindMistake, context.ReportDiagnostic);
+        PlaceholderError.Report(templates, placeholders.Validate, context.ReportDiagnostic);
     }
 }

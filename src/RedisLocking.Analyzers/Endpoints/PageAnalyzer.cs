@@ -18,11 +18,11 @@ internal sealed class PageAnalyzer : DiagnosticAnalyzer
         context.RegisterCompilationStartAction(start =>
         {
             if (LockingTypes.Find(start.Compilation) is { } types && EndpointTypes.Find(start.Compilation) is { } endpoints)
-                start.RegisterSymbolAction(symbol => Look(symbol, types, endpoints), SymbolKind.NamedType);
+                start.RegisterSymbolAction(symbol => Analyze(symbol, types, endpoints), SymbolKind.NamedType);
         });
     }
 
-    private static void Look(SymbolAnalysisContext context, LockingTypes types, EndpointTypes endpoints)
+    private static void Analyze(SymbolAnalysisContext context, LockingTypes types, EndpointTypes endpoints)
     {
         var model = (INamedTypeSymbol)context.Symbol;
         if (!endpoints.IsPageModel(model))
@@ -36,19 +36,19 @@ internal sealed class PageAnalyzer : DiagnosticAnalyzer
             if (lockAttribute is null)
                 continue;
 
-            var location = PlaceOf(lockAttribute, handler, context.CancellationToken);
+            var location = GetLocation(lockAttribute, handler, context.CancellationToken);
             context.ReportDiagnostic(Diagnostic.Create(Rules.LockedPageHandler, location, $"The page handler {handler.Name}"));
         }
 
         // If a page has only GET handlers, the lock is intentional. A GET request doesn't acquire a lock whose name depends on form values.
-        if (types.LockOn(model) is { } locked
-            && LockingTypes.IsTakenByGet(locked)
+        if (types.FindLockedAttribute(model) is { } locked
+            && LockingTypes.AppliesToGet(locked)
             && handlers.Find(IsGet) is { } get && !handlers.TrueForAll(IsGet)
-            && !WrittenTemplate.In(locked, model.Locations[0], context.CancellationToken).Any(template => template.Text.Contains("{form:")))
+            && !TemplateLiteral.FindAll(locked, model.Locations[0], context.CancellationToken).Any(template => template.Text.Contains("{form:")))
         {
             context.ReportDiagnostic(Diagnostic.Create(
                 Rules.LockedGet,
-                PlaceOf(locked, model, context.CancellationToken),
+                GetLocation(locked, model, context.CancellationToken),
                 $"The page handler {get.Name}",
                 "list the methods that acquire the lock: Methods = [\"POST\"]"));
         }
@@ -57,6 +57,6 @@ internal sealed class PageAnalyzer : DiagnosticAnalyzer
     private static bool IsGet(IMethodSymbol handler) =>
         handler.Name.StartsWith("OnGet", StringComparison.Ordinal) || handler.Name.StartsWith("OnHead", StringComparison.Ordinal);
 
-    private static Location PlaceOf(AttributeData attribute, ISymbol symbol, CancellationToken cancellationToken) =>
+    private static Location GetLocation(AttributeData attribute, ISymbol symbol, CancellationToken cancellationToken) =>
         attribute.ApplicationSyntaxReference?.GetSyntax(cancellationToken).GetLocation() ?? symbol.Locations[0];
 }

@@ -3,9 +3,9 @@ namespace RedisLocking.Analyzers.Endpoints;
 /// <summary>Extracts the parameter names from a route pattern, such as <c>id</c> and <c>rest</c> from <c>/orders/{id:int}/{**rest}</c>.</summary>
 internal static class RouteParameters
 {
-    private static readonly char[] AfterName = [':', '=', '?'];
+    private static readonly char[] NameTerminators = [':', '=', '?'];
 
-    public static IEnumerable<string> Of(string pattern)
+    public static IEnumerable<string> Parse(string pattern)
     {
         for (var index = 0; index < pattern.Length; index++)
         {
@@ -20,7 +20,7 @@ internal static class RouteParameters
             var end = FindEnd(pattern, index + 1);
             if (end < 0)
                 yield break;
-            var name = pattern[(index + 1)..end].TrimStart('*').Split(AfterName)[0].Trim();
+            var name = pattern[(index + 1)..end].TrimStart('*').Split(NameTerminators)[0].Trim();
             if (name.Length > 0)
                 yield return name;
             index = end;

@@ -15,20 +15,20 @@ internal sealed class DatabaseTypes(Compilation compilation)
     {
         "ExecuteNonQuery" or "ExecuteNonQueryAsync" => Is(method.ContainingType, _command),
         "SaveChanges" or "SaveChangesAsync" => Is(method.ContainingType, _context),
-        "Execute" or "ExecuteAsync" => LockingTypes.Same(method.ContainingType, _dapper),
+        "Execute" or "ExecuteAsync" => LockingTypes.AreSame(method.ContainingType, _dapper),
         _ => false,
     };
 
-    private static bool Is(INamedTypeSymbol type, INamedTypeSymbol? wanted)
+    private static bool Is(INamedTypeSymbol type, INamedTypeSymbol? expected)
     {
-        if (wanted is null)
+        if (expected is null)
             return false;
         for (var parent = type; parent is not null; parent = parent.BaseType)
         {
-            if (LockingTypes.Same(parent, wanted))
+            if (LockingTypes.AreSame(parent, expected))
                 return true;
         }
 
-        return type.AllInterfaces.Any(implemented => LockingTypes.Same(implemented, wanted));
+        return type.AllInterfaces.Any(implemented => LockingTypes.AreSame(implemented, expected));
     }
 }

@@ -41,12 +41,12 @@ internal readonly struct AcquiredLease
     public static AcquiredLease From(IInvocationOperation acquire)
     {
         IOperation value = acquire;
-        while (value.Parent is { } parent && IsStillTheLease(parent, value))
+        while (value.Parent is { } parent && PassesLeaseThrough(parent, value))
             value = parent;
         return new AcquiredLease(value);
     }
 
-    private static bool IsStillTheLease(IOperation parent, IOperation value) => parent switch
+    private static bool PassesLeaseThrough(IOperation parent, IOperation value) => parent switch
     {
         IAwaitOperation or IParenthesizedOperation => true,
         IConversionOperation { IsImplicit: true } => true,

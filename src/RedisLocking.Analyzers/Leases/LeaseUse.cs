@@ -29,7 +29,7 @@ internal static class LeaseUses
         new(StringComparer.Ordinal) { "Name", "LeaseId", "FencingToken", "Lost", "Parts", "ThrowIfLost" };
 
     /// <summary>Returns all uses of the variable in the method that contains the operation, including nested functions.</summary>
-    public static List<(IOperation Place, LeaseUse Use)> Of(ILocalSymbol local, IOperation inside)
+    public static List<(IOperation Place, LeaseUse Use)> FindAll(ILocalSymbol local, IOperation inside)
     {
         var root = inside;
         while (root.Parent is { } parent)
@@ -54,13 +54,13 @@ internal static class LeaseUses
             IArgumentOperation { Parent: IInvocationOperation { TargetMethod: { Name: "ConfigureAwait", IsExtensionMethod: true } } } => LeaseUse.Release,
             IIsPatternOperation { Pattern: var pattern } when IsOnlyANullCheck(pattern) => LeaseUse.NullCheck,
             IBinaryOperation { OperatorKind: BinaryOperatorKind.Equals or BinaryOperatorKind.NotEquals } => LeaseUse.NullCheck,
-            IInvocationOperation call when call.Instance == value => OfMember(call.TargetMethod.Name),
-            IPropertyReferenceOperation property when property.Instance == value => OfMember(property.Property.Name),
+            IInvocationOperation call when call.Instance == value => ClassifyMember(call.TargetMethod.Name),
+            IPropertyReferenceOperation property when property.Instance == value => ClassifyMember(property.Property.Name),
             _ => LeaseUse.PassOn,
         };
     }
 
-    private static LeaseUse OfMember(string name) => name switch
+    private static LeaseUse ClassifyMember(string name) => name switch
     {
         _ when ReadMembers.Contains(name) => LeaseUse.Read,
         "DisposeAsync" or "ReleaseAsync" => LeaseUse.Release,

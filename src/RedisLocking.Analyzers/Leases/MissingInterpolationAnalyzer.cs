@@ -29,7 +29,7 @@ internal sealed class MissingInterpolationAnalyzer : DiagnosticAnalyzer
 
     private static void Analyze(OperationAnalysisContext context, INamedTypeSymbol lockName)
     {
-        if (!LockingTypes.Same(context.Operation.Type, lockName))
+        if (!LockingTypes.AreSame(context.Operation.Type, lockName))
             return;
 
         if (context.Operation is IConversionOperation { OperatorMethod: not null } conversion)

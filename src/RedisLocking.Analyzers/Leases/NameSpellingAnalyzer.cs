@@ -13,7 +13,7 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
 {
     private const string AllDigits = "0.############################";
 
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rules.OtherSpelling];
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rules.MismatchedFormat];
 
     public override void Initialize(AnalysisContext context)
     {
@@ -34,45 +34,45 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
         var name = (InterpolatedStringExpressionSyntax)context.Node;
         var model = context.SemanticModel;
         var call = (name.Parent as ArgumentSyntax)?.Parent?.Parent;
-        var target = call is BaseObjectCreationExpressionSyntax && TypeOf(call).Type is { Name: "LockName" } made ? made : TypeOf(name).ConvertedType;
+        var target = call is BaseObjectCreationExpressionSyntax && GetTypeInfo(call).Type is { Name: "LockName" } created ? created : GetTypeInfo(name).ConvertedType;
         if (target?.ToDisplayString().TrimEnd('?') is not ("RedisLocking.LockName" or "RedisLocking.LockNameInterpolatedStringHandler"))
             return;
-        if (IsOfJob(name))
+        if (IsJobOrElectionName(name))
             return;
 
-        var shape = string.Concat(name.Contents.Select(part => part is InterpolationSyntax hole
-            ? model.GetConstantValue(hole.Expression, context.CancellationToken).Value as string ?? "{}"
+        var shape = string.Concat(name.Contents.Select(part => part is InterpolationSyntax interpolation
+            ? model.GetConstantValue(interpolation.Expression, context.CancellationToken).Value as string ?? "{}"
             : ((InterpolatedStringTextSyntax)part).TextToken.ValueText));
-        foreach (var hole in name.Contents.OfType<InterpolationSyntax>())
+        foreach (var interpolation in name.Contents.OfType<InterpolationSyntax>())
         {
-            var type = TypeOf(hole.Expression).Type?.ToDisplayString() ?? "";
-            var format = hole.FormatClause?.FormatStringToken.ValueText;
-            if (Advise(hole.Expression, type, format, isEscaped: target.Name != "LockName") is not { } advice)
+            var type = GetTypeInfo(interpolation.Expression).Type?.ToDisplayString() ?? "";
+            var format = interpolation.FormatClause?.FormatStringToken.ValueText;
+            if (FindReplacement(interpolation.Expression, type, format, isEscaped: target.Name != "LockName") is not { } advice)
                 continue;
 
             // An explicit format might be intended to match a string placeholder. For a message, a template also acquires the lock with "True",
             // and the lock with a time's offset, so templates on types aren't a conflict in these cases.
-            var isTakenByMessage = type is "bool" or "bool?" || format is not null;
-            var twin = format is null or "O" or "o" && shape.Any(char.IsLetterOrDigit)
-                ? templates.Value[shape].FirstOrDefault(template => !(template.IsOnType && isTakenByMessage)).Text
+            var isAlsoLockedByMessage = type is "bool" or "bool?" || format is not null;
+            var matchingTemplate = format is null or "O" or "o" && shape.Any(char.IsLetterOrDigit)
+                ? templates.Value[shape].FirstOrDefault(template => !(template.IsOnType && isAlsoLockedByMessage)).Text
                 : null;
-            var severity = twin is null ? DiagnosticSeverity.Info : DiagnosticSeverity.Warning;
-            var subject = twin is null ? "A lock template" : $"The lock template '{twin}'";
+            var severity = matchingTemplate is null ? DiagnosticSeverity.Info : DiagnosticSeverity.Warning;
+            var subject = matchingTemplate is null ? "A lock template" : $"The lock template '{matchingTemplate}'";
             context.ReportDiagnostic(Diagnostic.Create(
-                Rules.OtherSpelling, hole.GetLocation(), severity, null, null, subject, type.Replace("System.", ""), $"{{{advice}}}"));
+                Rules.MismatchedFormat, interpolation.GetLocation(), severity, null, null, subject, type.Replace("System.", ""), $"{{{advice}}}"));
         }
 
-        TypeInfo TypeOf(SyntaxNode node) => model.GetTypeInfo(node, context.CancellationToken);
+        TypeInfo GetTypeInfo(SyntaxNode node) => model.GetTypeInfo(node, context.CancellationToken);
     }
 
     // Templates never produce the name of a job or an election.
-    private static bool IsOfJob(SyntaxNode name) =>
+    private static bool IsJobOrElectionName(SyntaxNode name) =>
         name.Ancestors().TakeWhile(node => node is ArgumentSyntax or ArgumentListSyntax or InvocationExpressionSyntax).OfType<InvocationExpressionSyntax>()
             .Any(call => SourceNames.Unqualified(call.Expression)?.Identifier.ValueText is "Job" or "Election");
 
     // Returns the expression to write instead, or null if the format might be correct. A template escapes the colons in a time, but a plain
     // string doesn't.
-    private static string? Advise(ExpressionSyntax written, string type, string? format, bool isEscaped)
+    private static string? FindReplacement(ExpressionSyntax written, string type, string? format, bool isEscaped)
     {
         var isOperand = written is SimpleNameSyntax or MemberAccessExpressionSyntax or InvocationExpressionSyntax or ParenthesizedExpressionSyntax;
         var operand = isOperand ? written.ToString() : $"({written})";
@@ -94,7 +94,7 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
     private static ILookup<string, (string Text, bool IsOnType)> TemplatesByShape(SourceNames names, LockingTypes types) =>
         (from call in names.Find("Locked", "LockedAttribute", "RequireLock").Select(name => SourceNames.Qualified(name).Parent!)
          where names.Bind(call) is [IMethodSymbol method] && (types.IsLocked(method.ContainingType) || types.IsRequireLock(method))
-         from text in call.ChildNodes().Skip(1).SelectMany(arguments => arguments.DescendantNodes(node => names.TextOf(node) is null)).Select(names.TextOf)
+         from text in call.ChildNodes().Skip(1).SelectMany(arguments => arguments.DescendantNodes(node => names.GetConstantString(node) is null)).Select(names.GetConstantString)
          where text is not null
          select (Text: text, IsOnType: call.Parent?.Parent is TypeDeclarationSyntax))
         .ToLookup(template => string.Join("{}", template.Text.Split('{', '}').Where((_, index) => index % 2 == 0)), StringComparer.Ordinal);

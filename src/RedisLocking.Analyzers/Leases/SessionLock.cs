@@ -16,14 +16,14 @@ internal static class SessionLock
         var acquired = acquire.Instance ?? acquire.Arguments.FirstOrDefault()?.Value;
         return Unwrap(acquired) switch
         {
-            IInvocationOperation made => types.IsLockOfSession(made.TargetMethod),
-            ILocalReferenceOperation { Local: var local } reference => ValuesOf(local, reference) is { Count: > 0 } values
-                && values.All(value => Unwrap(value) is IInvocationOperation made && types.IsLockOfSession(made.TargetMethod)),
+            IInvocationOperation creation => types.IsSessionLock(creation.TargetMethod),
+            ILocalReferenceOperation { Local: var local } reference => GetAssignedValues(local, reference) is { Count: > 0 } values
+                && values.All(value => Unwrap(value) is IInvocationOperation creation && types.IsSessionLock(creation.TargetMethod)),
             _ => false,
         };
     }
 
-    private static List<IOperation> ValuesOf(ILocalSymbol local, IOperation inside)
+    private static List<IOperation> GetAssignedValues(ILocalSymbol local, IOperation inside)
     {
         var root = inside;
         while (root.Parent is { } parent)
@@ -31,10 +31,10 @@ internal static class SessionLock
         return
         [
             .. root.Descendants().OfType<IVariableDeclaratorOperation>()
-                .Where(declarator => LockingTypes.Same(declarator.Symbol, local) && declarator.Initializer is not null)
+                .Where(declarator => LockingTypes.AreSame(declarator.Symbol, local) && declarator.Initializer is not null)
                 .Select(declarator => declarator.Initializer!.Value),
             .. root.Descendants().OfType<ISimpleAssignmentOperation>()
-                .Where(assignment => assignment.Target is ILocalReferenceOperation target && LockingTypes.Same(target.Local, local))
+                .Where(assignment => assignment.Target is ILocalReferenceOperation target && LockingTypes.AreSame(target.Local, local))
                 .Select(assignment => assignment.Value),
         ];
     }

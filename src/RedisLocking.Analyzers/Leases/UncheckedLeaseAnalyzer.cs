@@ -13,8 +13,8 @@ namespace RedisLocking.Analyzers.Leases;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class UncheckedLeaseAnalyzer : DiagnosticAnalyzer
 {
-    private const string RunsAnyway = "the work under this lease then runs without the lock";
-    private const string Fails = "this then throws a NullReferenceException";
+    private const string RunsWithoutLock = "the work under this lease then runs without the lock";
+    private const string ThrowsOnNull = "this then throws a NullReferenceException";
 
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rules.UncheckedLease];
 
@@ -33,20 +33,20 @@ internal sealed class UncheckedLeaseAnalyzer : DiagnosticAnalyzer
     {
         var acquire = (IInvocationOperation)context.Operation;
         var isTryAcquire = acquire.TargetMethod.Name == "TryAcquireAsync" && types.IsAcquire(acquire.TargetMethod);
-        if (isTryAcquire && FindMistake(AcquiredLease.From(acquire)) is { } mistake)
-            context.ReportDiagnostic(Diagnostic.Create(Rules.UncheckedLease, acquire.Syntax.GetLocation(), mistake));
+        if (isTryAcquire && FindProblem(AcquiredLease.From(acquire)) is { } problem)
+            context.ReportDiagnostic(Diagnostic.Create(Rules.UncheckedLease, acquire.Syntax.GetLocation(), problem));
     }
 
-    private static string? FindMistake(AcquiredLease lease)
+    private static string? FindProblem(AcquiredLease lease)
     {
         if (lease.IsUsedWithoutLocal)
-            return RunsAnyway;
+            return RunsWithoutLock;
         if (lease.Local is { } local)
-            return FindMistake(local, LeaseUses.Of(local, lease.Value));
-        return LeaseUses.Classify(lease.Value) is LeaseUse.Read or LeaseUse.Release && !IsReportedByCompiler(lease.Value) ? Fails : null;
+            return FindProblem(local, LeaseUses.FindAll(local, lease.Value));
+        return LeaseUses.Classify(lease.Value) is LeaseUse.Read or LeaseUse.Release && !IsReportedByCompiler(lease.Value) ? ThrowsOnNull : null;
     }
 
-    private static string? FindMistake(ILocalSymbol local, List<(IOperation Place, LeaseUse Use)> uses)
+    private static string? FindProblem(ILocalSymbol local, List<(IOperation Place, LeaseUse Use)> uses)
     {
         if (uses.Any(use => use.Use is LeaseUse.NullCheck or LeaseUse.PassOn))
             return null;
@@ -54,10 +54,10 @@ internal sealed class UncheckedLeaseAnalyzer : DiagnosticAnalyzer
         // A using statement accepts null. Every other use throws.
         var members = uses.Where(use => use.Use is LeaseUse.Read || (use.Use is LeaseUse.Release && use.Place.Parent is IInvocationOperation)).ToList();
         if (members.Count > 0)
-            return members.All(use => IsReportedByCompiler(use.Place)) ? null : Fails;
-        return local.IsUsing || uses.Any(use => use.Use is LeaseUse.Release) ? RunsAnyway : null;
+            return members.All(use => IsReportedByCompiler(use.Place)) ? null : ThrowsOnNull;
+        return local.IsUsing || uses.Any(use => use.Use is LeaseUse.Release) ? RunsWithoutLock : null;
     }
 
-    private static bool IsReportedByCompiler(IOperation place) =>
-        place.SemanticModel!.GetNullableContext(place.Syntax.SpanStart).WarningsEnabled();
+    private static bool IsReportedByCompiler(IOperation operation) =>
+        operation.SemanticModel!.GetNullableContext(operation.Syntax.SpanStart).WarningsEnabled();
 }

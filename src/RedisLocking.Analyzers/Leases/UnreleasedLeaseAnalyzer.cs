@@ -27,20 +27,20 @@ internal sealed class UnreleasedLeaseAnalyzer : DiagnosticAnalyzer
         var acquire = (IInvocationOperation)context.Operation;
         if (!types.IsAcquire(acquire.TargetMethod))
             return;
-        if (FindMistake(AcquiredLease.From(acquire)) is { } mistake && !SessionLock.IsAcquiredBy(acquire, types))
-            context.ReportDiagnostic(Diagnostic.Create(Rules.UnreleasedLease, acquire.Syntax.GetLocation(), acquire.TargetMethod.Name, mistake));
+        if (FindProblem(AcquiredLease.From(acquire)) is { } problem && !SessionLock.IsAcquiredBy(acquire, types))
+            context.ReportDiagnostic(Diagnostic.Create(Rules.UnreleasedLease, acquire.Syntax.GetLocation(), acquire.TargetMethod.Name, problem));
     }
 
-    private static string? FindMistake(AcquiredLease lease)
+    private static string? FindProblem(AcquiredLease lease)
     {
         if (lease.IsDiscarded)
             return "discarded";
         if (lease.Local is { } local)
-            return local.IsUsing ? null : FindMistake(LeaseUses.Of(local, lease.Value));
+            return local.IsUsing ? null : FindProblem(LeaseUses.FindAll(local, lease.Value));
         return LeaseUses.Classify(lease.Value) is LeaseUse.Read or LeaseUse.NullCheck ? "discarded after a single use" : null;
     }
 
-    private static string? FindMistake(List<(IOperation Place, LeaseUse Use)> uses)
+    private static string? FindProblem(List<(IOperation Place, LeaseUse Use)> uses)
     {
         if (uses.Any(use => use.Use is LeaseUse.Release or LeaseUse.PassOn))
             return null;

@@ -24,17 +24,17 @@ internal sealed class OldCall
     /// <summary>Gets whether the call throws if another caller holds the lock. Otherwise, it returns null or a lock that isn't acquired.</summary>
     public bool Throws { get; }
 
-    public bool IsOfRedLock => _acquire.TargetMethod.Name == "CreateLockAsync";
+    public bool IsRedLock => _acquire.TargetMethod.Name == "CreateLockAsync";
 
-    public ExpressionSyntax Name => Argument(IsOfRedLock ? "resource" : "name")!;
+    public ExpressionSyntax Name => FindArgument(IsRedLock ? "resource" : "name")!;
 
-    public ExpressionSyntax? Permits => Argument("maxCount");
+    public ExpressionSyntax? Permits => FindArgument("maxCount");
 
-    public ExpressionSyntax? Expiry => Argument("expiryTime");
+    public ExpressionSyntax? Expiry => FindArgument("expiryTime");
 
-    public ExpressionSyntax? Wait => Argument("timeout") ?? Argument("waitTime");
+    public ExpressionSyntax? Wait => FindArgument("timeout") ?? FindArgument("waitTime");
 
-    public ExpressionSyntax? CancellationToken => Argument("cancellationToken");
+    public ExpressionSyntax? CancellationToken => FindArgument("cancellationToken");
 
     /// <summary>Gets whether an argument, such as the timeout or the cancellation token, is nullable. RedisLocking doesn't accept those types.</summary>
     public bool HasNullableArgument =>
@@ -70,7 +70,7 @@ internal sealed class OldCall
     private static IOperation WithoutConversion(IOperation value) =>
         value is IConversionOperation { IsImplicit: true } conversion ? conversion.Operand : value;
 
-    private ExpressionSyntax? Argument(string parameter) =>
+    private ExpressionSyntax? FindArgument(string parameter) =>
         _acquire.Arguments.Concat(_create.Arguments)
             .FirstOrDefault(argument => argument.Parameter?.Name == parameter && argument.ArgumentKind == ArgumentKind.Explicit)?
             .Syntax is ArgumentSyntax given ? given.Expression : null;

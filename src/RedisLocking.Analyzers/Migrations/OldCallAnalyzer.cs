@@ -13,7 +13,7 @@ namespace RedisLocking.Analyzers.Migrations;
 internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
 {
     /// <summary>The key of the diagnostic property that contains the name of the <c>ILockProvider</c> variable.</summary>
-    public const string Locks = "locks";
+    public const string ProviderNameKey = "locks";
 
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rules.OldCall];
 
@@ -35,27 +35,27 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
     {
         var acquire = (IInvocationOperation)context.Operation;
         if (OldCall.From(acquire) is not { HasNullableArgument: false } old
-            || !(old.IsOfRedLock ? redLock : distributedLock)
+            || !(old.IsRedLock ? redLock : distributedLock)
             || OldHandle.FindUses(acquire) is null
-            || FindLocks(acquire, provider) is not { } locks)
+            || FindProviderName(acquire, provider) is not { } locks)
             return;
 
         context.ReportDiagnostic(Diagnostic.Create(
             Rules.OldCall,
             acquire.Syntax.GetLocation(),
-            ImmutableDictionary<string, string?>.Empty.Add(Locks, locks),
-            old.IsOfRedLock ? "RedLock.net" : "DistributedLock",
+            ImmutableDictionary<string, string?>.Empty.Add(ProviderNameKey, locks),
+            old.IsRedLock ? "RedLock.net" : "DistributedLock",
             $"{locks}.{old.Kind}(…).{(old.Throws ? "AcquireAsync" : "TryAcquireAsync")}(…)"));
     }
 
     /// <summary>Returns the name of the <c>ILockProvider</c> that is in scope at the call, or null unless there is exactly one.</summary>
-    private static string? FindLocks(IInvocationOperation acquire, INamedTypeSymbol provider)
+    private static string? FindProviderName(IInvocationOperation acquire, INamedTypeSymbol provider)
     {
         var position = acquire.Syntax.SpanStart;
         var model = acquire.SemanticModel!;
         var isStatic = IsStatic(model.GetEnclosingSymbol(position));
         var found = model.LookupSymbols(position)
-            .Where(symbol => IsProvider(TypeOf(symbol), provider)
+            .Where(symbol => IsProvider(GetVariableType(symbol), provider)
                 && !(isStatic && symbol is IFieldSymbol or IPropertySymbol && !symbol.IsStatic)
                 && !(symbol is ILocalSymbol && symbol.Locations[0].SourceSpan.Start > position))
             .Take(2)
@@ -63,7 +63,7 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
         return found.Count == 1 ? found[0].Name : null;
     }
 
-    private static ITypeSymbol? TypeOf(ISymbol symbol) => symbol switch
+    private static ITypeSymbol? GetVariableType(ISymbol symbol) => symbol switch
     {
         ILocalSymbol local => local.Type,
         IParameterSymbol parameter => parameter.Type,
@@ -73,7 +73,7 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
     };
 
     private static bool IsProvider(ITypeSymbol? type, INamedTypeSymbol provider) =>
-        type is not null && (LockingTypes.Same(type, provider) || type.AllInterfaces.Any(implemented => LockingTypes.Same(implemented, provider)));
+        type is not null && (LockingTypes.AreSame(type, provider) || type.AllInterfaces.Any(implemented => LockingTypes.AreSame(implemented, provider)));
 
     private static bool IsStatic(ISymbol? symbol)
     {

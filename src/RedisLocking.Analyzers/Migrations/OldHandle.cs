@@ -20,13 +20,13 @@ internal static class OldHandle
         return value.Parent switch
         {
             IUsingOperation { IsAsynchronous: true } => [],
-            IVariableInitializerOperation { Parent: IVariableDeclaratorOperation variable } when IsFree(variable) => FindUses(variable),
+            IVariableInitializerOperation { Parent: IVariableDeclaratorOperation variable } when CanChangeType(variable) => FindUses(variable),
             _ => null,
         };
     }
 
     // A lease can be disposed only asynchronously, and an explicit variable type would still be the old library's type.
-    private static bool IsFree(IVariableDeclaratorOperation variable) =>
+    private static bool CanChangeType(IVariableDeclaratorOperation variable) =>
         variable.Syntax.Parent is VariableDeclarationSyntax { Type.IsVar: true }
         && variable.Parent?.Parent?.Parent is not (IUsingOperation { IsAsynchronous: false } or IUsingDeclarationOperation { IsAsynchronous: false });
 
@@ -43,7 +43,7 @@ internal static class OldHandle
         {
             if (use.Parent is IPropertyReferenceOperation { Property.Name: "HandleLostToken" or "IsAcquired", Syntax: MemberAccessExpressionSyntax member })
                 members.Add(member);
-            else if (!IsNeutral(use))
+            else if (!WorksWithLease(use))
                 return null;
         }
 
@@ -51,7 +51,7 @@ internal static class OldHandle
     }
 
     // Null checks and asynchronous disposal work unchanged with a lease.
-    private static bool IsNeutral(IOperation use)
+    private static bool WorksWithLease(IOperation use)
     {
         var parent = use.Parent is IConversionOperation { IsImplicit: true } conversion ? conversion.Parent : use.Parent;
         return parent switch

@@ -8,7 +8,7 @@ internal static class AttributeKinds
 {
     public static readonly string[] Names = ["Locked", "LockedAttribute", "Idempotent", "IdempotentAttribute", "Fenced", "FencedAttribute"];
 
-    public static AttributeKind? Of(INamedTypeSymbol? type)
+    public static AttributeKind? Find(INamedTypeSymbol? type)
     {
         if (type is null)
             return null;

@@ -17,39 +17,39 @@ internal sealed class DelegateUses(AnalyzedProject project)
     public DelegateUse Find(IMethodSymbol function)
     {
         if (function.MethodKind is not MethodKind.AnonymousFunction)
-            return Find(function.ExplicitInterfaceImplementations.FirstOrDefault()?.Name ?? function.Name, used => CanMean(used, function));
+            return Find(function.ExplicitInterfaceImplementations.FirstOrDefault()?.Name ?? function.Name, used => MightReferTo(used, function));
 
         var lambda = function.DeclaringSyntaxReferences[0].GetSyntax();
         return lambda.Parent?.Parent is VariableDeclaratorSyntax { Parent.Parent: LocalDeclarationStatementSyntax } variable
             ? Find(variable.Identifier.ValueText, used => used.Locations.Contains(variable.Identifier.GetLocation()))
-            : UseOf(lambda);
+            : Classify(lambda);
     }
 
     // A delegate of a virtual method has the attributes of the override that runs.
-    private bool CanMean(ISymbol used, IMethodSymbol function) =>
+    private bool MightReferTo(ISymbol used, IMethodSymbol function) =>
         used is IMethodSymbol method
         && (method.Locations.Any(function.Locations.Contains)
-            || LockingTypes.Same(method, function.PartialDefinitionPart)
+            || LockingTypes.AreSame(method, function.PartialDefinitionPart)
             || ((method.IsAbstract || method.IsVirtual || method.IsOverride)
                 && project.WithDerivedTypes(function.ContainingType).SelectMany(TypeNames.WithSupertypes)
-                    .Any(type => LockingTypes.Same(type, method.ContainingType))));
+                    .Any(type => LockingTypes.AreSame(type, method.ContainingType))));
 
-    private static string? NameOf(InvocationExpressionSyntax call) => SourceNames.Unqualified(call.Expression)?.Identifier.ValueText;
+    private static string? GetMethodName(InvocationExpressionSyntax call) => SourceNames.Unqualified(call.Expression)?.Identifier.ValueText;
 
-    private static bool IsCalledOrNamed(ExpressionSyntax use) => use.Parent switch
+    private static bool IsCallOrNameOf(ExpressionSyntax use) => use.Parent switch
     {
         InvocationExpressionSyntax or MemberAccessExpressionSyntax { Name.Identifier.ValueText: "Invoke", Parent: InvocationExpressionSyntax } => true,
-        ArgumentSyntax { Parent.Parent: InvocationExpressionSyntax call } => NameOf(call) is "nameof",
+        ArgumentSyntax { Parent.Parent: InvocationExpressionSyntax call } => GetMethodName(call) is "nameof",
         _ => false,
     };
 
-    private static DelegateUse UseOf(SyntaxNode value) =>
-        value.Parent is ArgumentSyntax { Parent.Parent: InvocationExpressionSyntax call } && IsMap(NameOf(call))
+    private static DelegateUse Classify(SyntaxNode value) =>
+        value.Parent is ArgumentSyntax { Parent.Parent: InvocationExpressionSyntax call } && IsMap(GetMethodName(call))
             ? DelegateUse.Mapped
             : DelegateUse.Passed;
 
     private DelegateUse Find(string name, Func<ISymbol, bool> isFunction) =>
         project.Names.Find(name).Select(SourceNames.Qualified)
-            .Where(use => !IsCalledOrNamed(use) && project.Names.Bind(use).Any(isFunction))
-            .Select(UseOf).DefaultIfEmpty().Max();
+            .Where(use => !IsCallOrNameOf(use) && project.Names.Bind(use).Any(isFunction))
+            .Select(Classify).DefaultIfEmpty().Max();
 }

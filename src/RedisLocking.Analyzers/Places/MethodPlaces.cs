@@ -30,10 +30,10 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
         if ((CanBeAction(method) && family.Exists(Frameworks.IsNamedController)) || family.Exists(Frameworks.IsServiceContract))
             return null;
 
-        return UnlessDelegate(method, InFramework(family) ?? (MayBeMappedElsewhere(method) ? null : Place.Method));
+        return UnlessDelegate(method, FindFrameworkPlace(family) ?? (MightBeMappedElsewhere(method) ? null : Place.Method));
     }
 
-    private static Place? InFramework(List<INamedTypeSymbol> family)
+    private static Place? FindFrameworkPlace(List<INamedTypeSymbol> family)
     {
         if (family.Exists(Frameworks.IsController))
             return Place.NonAction;
@@ -67,7 +67,7 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
     };
 
     // Another project could map any public method of a library. Ordinary service methods are still reported, because most misplaced attributes are there.
-    private bool MayBeMappedElsewhere(IMethodSymbol method)
+    private bool MightBeMappedElsewhere(IMethodSymbol method)
     {
         var type = method.ContainingType;
         if (Frameworks.HasRoute(method) || Frameworks.HasRoute(type) || DelegateUses.MapsByReflection(project.Names))

@@ -3,19 +3,19 @@ namespace RedisLocking.Analyzers.Places;
 /// <summary>Represents a kind of declaration to which <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c> can be applied.</summary>
 /// <param name="Kinds">The <c>[ReadsLockAttributes]</c> values that cover the declaration. Any one of them is sufficient.</param>
 /// <param name="Name">The description of the declaration in messages.</param>
-/// <param name="ForLocked">The advice for <c>[Locked]</c>, or null if RedisLocking reads the attribute here.</param>
-/// <param name="ForIdempotent">The advice for <c>[Idempotent]</c>, or null if RedisLocking reads the attribute here.</param>
-internal sealed record Place(AttributePlaces Kinds, string Name, string? ForLocked, string? ForIdempotent = Place.UseEndpoint)
+/// <param name="LockedAdvice">The advice for <c>[Locked]</c>, or null if RedisLocking reads the attribute here.</param>
+/// <param name="IdempotentAdvice">The advice for <c>[Idempotent]</c>, or null if RedisLocking reads the attribute here.</param>
+internal sealed record Place(AttributePlaces Kinds, string Name, string? LockedAdvice, string? IdempotentAdvice = Place.UseEndpoint)
 {
     private const string UseEndpoint = "only endpoints can be idempotent, so put it on the endpoint";
-    private const string TakeLock = "acquire the lock in the method with locks.Mutex(name).RunAsync(…)";
-    private const string MoveOrTakeLock = $"put it on the endpoint or the request, or {TakeLock}";
-    private const string TakeLockInHandler =
+    private const string AcquireLock = "acquire the lock in the method with locks.Mutex(name).RunAsync(…)";
+    private const string MoveOrAcquireLock = $"put it on the endpoint or the request, or {AcquireLock}";
+    private const string AcquireLockInHandler =
         "acquire the lock in the event handler with locks.Mutex(name).TryAcquireAsync(), or send a locked request from it";
 
-    public static readonly Place Endpoint = new(AttributePlaces.Endpoints, "an endpoint", ForLocked: null, ForIdempotent: null);
+    public static readonly Place Endpoint = new(AttributePlaces.Endpoints, "an endpoint", LockedAdvice: null, IdempotentAdvice: null);
 
-    public static readonly Place Request = new(AttributePlaces.MediatRRequests, "a MediatR request", ForLocked: null, $"{UseEndpoint} that sends it");
+    public static readonly Place Request = new(AttributePlaces.MediatRRequests, "a MediatR request", LockedAdvice: null, $"{UseEndpoint} that sends it");
 
     public static readonly Place Message = new(
         AttributePlaces.Messages, "a message", "run the message through IMessageLocks in its pipeline", $"{UseEndpoint} that sends it");
@@ -26,41 +26,41 @@ internal sealed record Place(AttributePlaces Kinds, string Name, string? ForLock
 
     public static readonly Place Handler = new(AttributePlaces.Services, "a handler", "put it on the request");
 
-    public static readonly Place Service = new(AttributePlaces.Services, "a class that is not an endpoint or a request", MoveOrTakeLock);
+    public static readonly Place Service = new(AttributePlaces.Services, "a class that is not an endpoint or a request", MoveOrAcquireLock);
 
     /// <summary>A class with both data and methods.</summary>
     public static readonly Place ServiceOrMessage = Service with { Kinds = AttributePlaces.Services | AttributePlaces.Messages };
 
-    public static readonly Place Method = new(AttributePlaces.Services, "a method that is not an endpoint", MoveOrTakeLock);
+    public static readonly Place Method = new(AttributePlaces.Services, "a method that is not an endpoint", MoveOrAcquireLock);
 
     public static readonly Place Function = Method with { Name = "a function that is not an endpoint" };
 
-    public static readonly Place HubMethod = new(AttributePlaces.Services, "a method of a hub", TakeLock, "remove it, because a hub cannot be idempotent");
+    public static readonly Place HubMethod = new(AttributePlaces.Services, "a method of a hub", AcquireLock, "remove it, because a hub cannot be idempotent");
 
-    public static readonly Place NonAction = InsideOfEndpoint("a method that is not an action", "put it on the action that calls the method");
+    public static readonly Place NonAction = InsideEndpoint("a method that is not an action", "put it on the action that calls the method");
 
-    public static readonly Place PageMethod = InsideOfEndpoint("a method of a page", "put it on the class of the page");
+    public static readonly Place PageMethod = InsideEndpoint("a method of a page", "put it on the class of the page");
 
     public static readonly Place InteractiveComponent = new(
-        AttributePlaces.Services, "the clicks and forms of an interactive component", TakeLockInHandler, "remove it, because it needs an HTTP request");
+        AttributePlaces.Services, "the clicks and forms of an interactive component", AcquireLockInHandler, "remove it, because it needs an HTTP request");
 
     public static readonly Place Component = InteractiveComponent with { Name = "a component that is not a page" };
 
     public static readonly Place ComponentMethod = InteractiveComponent with { Name = "a method of a component" };
 
-    public static readonly Place FastEndpointMethod = InsideOfEndpoint("a method of FastEndpoints", "put it on the class of the endpoint");
+    public static readonly Place FastEndpointMethod = InsideEndpoint("a method of FastEndpoints", "put it on the class of the endpoint");
 
     public static readonly Place FastEndpointRequest = FastEndpointMethod with { Kinds = ServiceOrMessage.Kinds, Name = "a request of FastEndpoints" };
 
     /// <summary>Gets the <c>[ReadsLockAttributes]</c> value that a message suggests.</summary>
     public AttributePlaces Declaration => Kinds.HasFlag(AttributePlaces.Services) ? AttributePlaces.Services : Kinds;
 
-    public string? AdviceFor(AttributeKind attribute) => attribute switch
+    public string? GetAdvice(AttributeKind attribute) => attribute switch
     {
-        AttributeKind.Idempotent => ForIdempotent,
-        AttributeKind.Fenced when ForLocked?.Contains(TakeLock) is true => "put it on the endpoint or the request, or guard a transaction in the method",
-        _ => ForLocked,
+        AttributeKind.Idempotent => IdempotentAdvice,
+        AttributeKind.Fenced when LockedAdvice?.Contains(AcquireLock) is true => "put it on the endpoint or the request, or guard a transaction in the method",
+        _ => LockedAdvice,
     };
 
-    private static Place InsideOfEndpoint(string name, string advice) => new(AttributePlaces.Services, name, advice, advice);
+    private static Place InsideEndpoint(string name, string advice) => new(AttributePlaces.Services, name, advice, advice);
 }

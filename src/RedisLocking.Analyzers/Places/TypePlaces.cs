@@ -38,7 +38,7 @@ internal sealed class TypePlaces(AnalyzedProject project)
             return Place.Notification;
         if (family.Exists(Frameworks.IsRequestHandler))
             return Place.Handler;
-        if (family.Exists(MayBeEndpoint))
+        if (family.Exists(MightBeEndpoint))
             return null;
         if (family.Exists(Frameworks.IsWorker))
             return Place.Service;
@@ -48,10 +48,10 @@ internal sealed class TypePlaces(AnalyzedProject project)
         // Another project might derive a request or a controller from an exported abstract type.
         if (type.IsAbstract && project.Exports(type))
             return null;
-        return isFastRequest ? Place.FastEndpointRequest : ByShape(type);
+        return isFastRequest ? Place.FastEndpointRequest : ClassifyByMembers(type);
     }
 
-    private static Place ByShape(INamedTypeSymbol type)
+    private static Place ClassifyByMembers(INamedTypeSymbol type)
     {
         var members = type.WithBaseTypes()
             .Where(declaring => declaring.SpecialType is SpecialType.None)
@@ -71,9 +71,9 @@ internal sealed class TypePlaces(AnalyzedProject project)
         || Frameworks.IsHub(type)
         || Frameworks.IsGrpcService(type)
         || Frameworks.IsFastEndpoint(type)
-        || CopiedTypes().Any(copied => LockingTypes.Same(TypeIn(copied), type));
+        || GetCopiedTypes().Any(copied => LockingTypes.AreSame(FindTypeOfOperand(copied), type));
 
-    private bool MayBeEndpoint(INamedTypeSymbol type) =>
+    private bool MightBeEndpoint(INamedTypeSymbol type) =>
         Frameworks.IsNamedController(type)
         || Frameworks.IsServiceContract(type)
         || Frameworks.HasRoute(type)
@@ -82,13 +82,13 @@ internal sealed class TypePlaces(AnalyzedProject project)
 
     // The EndpointType property of FastEndpoints is exempt, because it always refers to a FastEndpoints endpoint class.
     private bool CopiesAttributesOfUnknownTypes() =>
-        CopiedTypes().Any(copied => TypeIn(copied) is null && SourceNames.Unqualified(copied)?.Identifier.ValueText != "EndpointType")
+        GetCopiedTypes().Any(copied => FindTypeOfOperand(copied) is null && SourceNames.Unqualified(copied)?.Identifier.ValueText != "EndpointType")
         || DelegateUses.MapsByReflection(project.Names);
 
-    private IEnumerable<ExpressionSyntax> CopiedTypes() =>
+    private IEnumerable<ExpressionSyntax> GetCopiedTypes() =>
         project.Names.Find("WithLockAttributesOf")
             .Select(name => (SourceNames.Qualified(name).Parent as InvocationExpressionSyntax)?.ArgumentList.Arguments.LastOrDefault()?.Expression ?? name);
 
-    private INamedTypeSymbol? TypeIn(ExpressionSyntax argument) =>
+    private INamedTypeSymbol? FindTypeOfOperand(ExpressionSyntax argument) =>
         argument is TypeOfExpressionSyntax typeOf && project.Names.Bind(typeOf.Type) is [INamedTypeSymbol type] ? type : null;
 }

@@ -6,10 +6,10 @@ namespace RedisLocking.Analyzers.Projects;
 /// <summary>Provides information about the whole project. Each value is computed on first use, so a project without attributes has no cost.</summary>
 internal sealed class AnalyzedProject(Compilation compilation)
 {
-    private readonly Lazy<Library[]> _libraries = new(() => [.. Library.Of(compilation)]);
+    private readonly Lazy<Library[]> _libraries = new(() => [.. Library.FindAll(compilation)]);
 
     private readonly Lazy<ILookup<ISymbol, INamedTypeSymbol>> _derivedTypes = new(() =>
-        TypesIn(compilation.Assembly.GlobalNamespace)
+        GetTypes(compilation.Assembly.GlobalNamespace)
             .SelectMany(type => type.BaseType.WithBaseTypes().Select(parent => (Parent: parent.OriginalDefinition, Type: type)))
             .ToLookup(ISymbol (pair) => pair.Parent, pair => pair.Type, SymbolEqualityComparer.Default));
 
@@ -35,14 +35,14 @@ internal sealed class AnalyzedProject(Compilation compilation)
     public bool IsRequestOfFastEndpoint(INamedTypeSymbol type) =>
         compilation.GetTypeByMetadataName("FastEndpoints.Endpoint`2") is { } endpoint
         && _derivedTypes.Value[endpoint].SelectMany(TypeNames.WithBaseTypes)
-            .Any(parent => LockingTypes.Same(parent, endpoint) && LockingTypes.Same(parent.TypeArguments[0], type));
+            .Any(parent => LockingTypes.AreSame(parent, endpoint) && LockingTypes.AreSame(parent.TypeArguments[0], type));
 
     /// <summary>Determines whether this project is a library, and the symbol is accessible to the projects that reference it.</summary>
     public bool Exports(ISymbol symbol) => !IsExecutable && IsVisible(symbol);
 
-    private static IEnumerable<INamedTypeSymbol> TypesIn(INamespaceOrTypeSymbol container) =>
+    private static IEnumerable<INamedTypeSymbol> GetTypes(INamespaceOrTypeSymbol container) =>
         container.GetMembers().OfType<INamespaceOrTypeSymbol>()
-            .SelectMany(member => member is INamedTypeSymbol type ? TypesIn(type).Prepend(type) : TypesIn(member));
+            .SelectMany(member => member is INamedTypeSymbol type ? GetTypes(type).Prepend(type) : GetTypes(member));
 
     private bool IsVisible(ISymbol symbol) =>
         symbol.DeclaredAccessibility switch

@@ -12,7 +12,7 @@ internal sealed class Library
         "RedisLocking.MongoDB", "RedisLocking.Optimistic", "RedisLocking.RedLock", "RedisLocking.Testing",
     };
 
-    private readonly Func<string, bool> _names;
+    private readonly Func<string, bool> _usesType;
 
     private Library(IAssemblySymbol assembly, MetadataReference reference)
     {
@@ -22,23 +22,23 @@ internal sealed class Library
         if (reference is CompilationReference project)
         {
             var source = new SourceNames(project.Compilation);
-            _names = type => UsesPackages(assembly) && source.Has(type);
+            _usesType = type => UsesPackages(assembly) && source.Has(type);
         }
         else
         {
-            _names = new HashSet<string>(TypesNamedBy(assembly), StringComparer.Ordinal).Contains;
+            _usesType = new HashSet<string>(GetReferencedTypeNames(assembly), StringComparer.Ordinal).Contains;
         }
     }
 
     public IAssemblySymbol Assembly { get; }
 
-    public static IEnumerable<Library> Of(Compilation compilation)
+    public static IEnumerable<Library> FindAll(Compilation compilation)
     {
         foreach (var reference in compilation.References)
         {
             if (compilation.GetAssemblyOrModuleSymbol(reference) is IAssemblySymbol assembly
                 && !Packages.Contains(assembly.Name)
-                && (reference is CompilationReference || UsesPackages(assembly) || HidesItsCode(assembly)))
+                && (reference is CompilationReference || UsesPackages(assembly) || IsUserReferenceAssembly(assembly)))
             {
                 yield return new Library(assembly, reference);
             }
@@ -46,17 +46,17 @@ internal sealed class Library
     }
 
     /// <summary>Determines whether the assembly is known to use any of the specified types in the <c>RedisLocking</c> namespace.</summary>
-    public bool Names(params string[] types) => types.Any(_names);
+    public bool UsesAny(params string[] types) => types.Any(_usesType);
 
     private static bool UsesPackages(IAssemblySymbol assembly) =>
         assembly.Modules.SelectMany(module => module.ReferencedAssemblies).Any(referenced => Packages.Contains(referenced.Name));
 
     // A build passes other projects as reference assemblies. They have no method bodies, and omit the references that only bodies need.
-    private static bool HidesItsCode(IAssemblySymbol assembly) =>
+    private static bool IsUserReferenceAssembly(IAssemblySymbol assembly) =>
         assembly.Name.Split('.')[0] is not ("System" or "Microsoft" or "mscorlib" or "netstandard" or "WindowsBase")
         && assembly.HasAttribute("System.Runtime.CompilerServices.ReferenceAssemblyAttribute");
 
-    private static IEnumerable<string> TypesNamedBy(IAssemblySymbol assembly) =>
+    private static IEnumerable<string> GetReferencedTypeNames(IAssemblySymbol assembly) =>
         from module in assembly.GetMetadata()?.GetModules() ?? []
         let metadata = module.GetMetadataReader()
         from type in metadata.TypeReferences.Select(metadata.GetTypeReference)

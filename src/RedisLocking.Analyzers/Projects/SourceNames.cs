@@ -13,11 +13,11 @@ namespace RedisLocking.Analyzers.Projects;
 internal sealed class SourceNames(Compilation compilation)
 {
     // An IDE creates a new compilation for each edit, but reuses the syntax trees of the unchanged files.
-    private static readonly ConditionalWeakTable<SyntaxTree, HashSet<string>> NamesOfTree = new();
+    private static readonly ConditionalWeakTable<SyntaxTree, HashSet<string>> NamesByTree = new();
 
     private readonly ConcurrentDictionary<string, SimpleNameSyntax[]> _uses = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<SyntaxTree, SemanticModel> _models = new();
-    private readonly ConcurrentDictionary<SyntaxNode, ISymbol[]> _meanings = new();
+    private readonly ConcurrentDictionary<SyntaxNode, ISymbol[]> _symbols = new();
 
     /// <summary>Returns the uses of the identifiers, excluding declarations and comments.</summary>
     public IEnumerable<SimpleNameSyntax> Find(params string[] names) => names.SelectMany(name => _uses.GetOrAdd(name, Search));
@@ -25,10 +25,10 @@ internal sealed class SourceNames(Compilation compilation)
     public bool Has(params string[] names) => Find(names).Any();
 
     /// <summary>Returns the symbols to which the node might refer. The list is empty if the node can't be resolved.</summary>
-    public IReadOnlyList<ISymbol> Bind(SyntaxNode node) => _meanings.GetOrAdd(node, BindCore);
+    public IReadOnlyList<ISymbol> Bind(SyntaxNode node) => _symbols.GetOrAdd(node, BindCore);
 
     /// <summary>Returns the value of a constant string, or null for any other node.</summary>
-    public string? TextOf(SyntaxNode node) => ModelOf(node).GetConstantValue(node).Value as string;
+    public string? GetConstantString(SyntaxNode node) => GetModel(node).GetConstantValue(node).Value as string;
 
     /// <summary>Returns the name including its qualifier, such as <c>orders.Pay</c> for <c>Pay</c>.</summary>
     public static ExpressionSyntax Qualified(SimpleNameSyntax name) => name.Parent switch
@@ -48,24 +48,24 @@ internal sealed class SourceNames(Compilation compilation)
         _ => expression as SimpleNameSyntax,
     };
 
-    private static IEnumerable<SimpleNameSyntax> NamesIn(SyntaxTree tree) => tree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>();
+    private static IEnumerable<SimpleNameSyntax> GetNames(SyntaxTree tree) => tree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>();
 
-    private static HashSet<string> Index(SyntaxTree tree) => new(NamesIn(tree).Select(name => name.Identifier.ValueText), StringComparer.Ordinal);
+    private static HashSet<string> Index(SyntaxTree tree) => new(GetNames(tree).Select(name => name.Identifier.ValueText), StringComparer.Ordinal);
 
     private SimpleNameSyntax[] Search(string name) =>
     [
         .. compilation.SyntaxTrees
-            .Where(tree => NamesOfTree.GetValue(tree, Index).Contains(name))
-            .SelectMany(NamesIn)
+            .Where(tree => NamesByTree.GetValue(tree, Index).Contains(name))
+            .SelectMany(GetNames)
             .Where(use => use.Identifier.ValueText == name),
     ];
 
     [SuppressMessage("MicrosoftCodeAnalysisCorrectness", "RS1030", Justification = "Only the few nodes with a matching name are bound, and each only once.")]
-    private SemanticModel ModelOf(SyntaxNode node) => _models.GetOrAdd(node.SyntaxTree, tree => compilation.GetSemanticModel(tree));
+    private SemanticModel GetModel(SyntaxNode node) => _models.GetOrAdd(node.SyntaxTree, tree => compilation.GetSemanticModel(tree));
 
     private ISymbol[] BindCore(SyntaxNode node)
     {
-        var meaning = ModelOf(node).GetSymbolInfo(node);
-        return meaning.Symbol is { } symbol ? [symbol] : [.. meaning.CandidateSymbols];
+        var symbolInfo = GetModel(node).GetSymbolInfo(node);
+        return symbolInfo.Symbol is { } symbol ? [symbol] : [.. symbolInfo.CandidateSymbols];
     }
 }

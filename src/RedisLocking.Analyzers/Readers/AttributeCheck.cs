@@ -12,7 +12,7 @@ internal sealed class AttributeCheck
 {
     private readonly TypePlaces _types;
     private readonly MethodPlaces _methods;
-    private readonly OwnReaders _ownReaders;
+    private readonly CustomReaders _customReaders;
     private readonly Registrations _registrations;
     private readonly EndpointCalls _calls;
 
@@ -21,13 +21,13 @@ internal sealed class AttributeCheck
         var project = new AnalyzedProject(compilation);
         _types = new TypePlaces(project);
         _methods = new MethodPlaces(project, EndpointTypes.Find(compilation));
-        _ownReaders = new OwnReaders(project, types);
+        _customReaders = new CustomReaders(project, types);
         _registrations = new Registrations(project);
         _calls = new EndpointCalls(project, _methods);
     }
 
     /// <summary>Returns RL0009 or RL0010 for an attribute on a type or a function, or null if some code might read it.</summary>
-    public Diagnostic? FindMistake(AttributeKind attribute, ISymbol? owner, Location location)
+    public Diagnostic? FindDiagnostic(AttributeKind attribute, ISymbol? owner, Location location)
     {
         var place = owner switch
         {
@@ -37,9 +37,9 @@ internal sealed class AttributeCheck
         };
         if (place is null)
             return null;
-        if (place.AdviceFor(attribute) is not { } advice)
+        if (place.GetAdvice(attribute) is not { } advice)
             return FindMissingRegistration(attribute, place, $"[{attribute}]", location);
-        if (_ownReaders.MayRead(attribute, place))
+        if (_customReaders.MightRead(attribute, place))
             return null;
 
         var declare = $"declare [assembly: ReadsLockAttributes(AttributePlaces.{place.Declaration})]";
@@ -57,13 +57,13 @@ internal sealed class AttributeCheck
     {
         var call = (InvocationExpressionSyntax)context.Node;
         var model = context.SemanticModel;
-        if (SourceNames.Unqualified(call.Expression) is not { } name || !_calls.MayBeAttributed(name.Identifier.ValueText)
+        if (SourceNames.Unqualified(call.Expression) is not { } name || !_calls.MightBeAttributed(name.Identifier.ValueText)
             || model.GetSymbolInfo(call, context.CancellationToken).Symbol is not IMethodSymbol callee)
             return null;
 
         var caller = model.GetEnclosingSymbol(call.SpanStart, context.CancellationToken) as IMethodSymbol;
-        return callee.GetAttributes().Select(own => AttributeKinds.Of(own.AttributeClass)).OfType<AttributeKind>()
-            .Where(kind => _calls.IsUnprotected(call, callee, caller, kind) && !_ownReaders.MayRead(kind, Place.Method))
+        return callee.GetAttributes().Select(applied => AttributeKinds.Find(applied.AttributeClass)).OfType<AttributeKind>()
+            .Where(kind => _calls.IsUnprotected(call, callee, caller, kind) && !_customReaders.MightRead(kind, Place.Method))
             .Select(kind => Diagnostic.Create(
                 Rules.UnreadAttribute, name.GetLocation(), kind, $"{callee.Name} in this call", "put it on the calling endpoint too"))
             .FirstOrDefault();
@@ -75,7 +75,7 @@ internal sealed class AttributeCheck
     /// <param name="written">The code as it appears in the message, such as <c>RequireLock</c>.</param>
     /// <param name="location">The location of that code.</param>
     public Diagnostic? FindMissingRegistration(AttributeKind attribute, Place place, string written, Location location) =>
-        _registrations.FindMissing(attribute, place) is { } advice && !_ownReaders.MayRead(attribute, place)
+        _registrations.FindMissing(attribute, place) is { } advice && !_customReaders.MightRead(attribute, place)
             ? Diagnostic.Create(Rules.MissingRegistration, location, written, place.Name, advice)
             : null;
 }

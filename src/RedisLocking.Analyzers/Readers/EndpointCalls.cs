@@ -12,7 +12,7 @@ internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces method
         [.. project.Names.Find(AttributeKinds.Names).Select(name => DeclaredName(SourceNames.Qualified(name).Parent?.Parent?.Parent))]);
 
     /// <summary>Determines whether any function with this name has one of the attributes.</summary>
-    public bool MayBeAttributed(string name) => _attributed.Value.Contains(name);
+    public bool MightBeAttributed(string name) => _attributed.Value.Contains(name);
 
     /// <summary>Determines whether the call is in an endpoint that shows no sign of having equivalent protection or of opting out.</summary>
     public bool IsUnprotected(SyntaxNode call, IMethodSymbol callee, IMethodSymbol? caller, AttributeKind attribute)
@@ -26,7 +26,7 @@ internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces method
         var disable = attribute is AttributeKind.Idempotent ? "DisableIdempotency" : "DisableLocking";
         var owners = WithOverridden(caller).Concat<ISymbol>(project.WithDerivedTypes(caller.ContainingType).SelectMany(TypeNames.WithBaseTypes));
         var hasAttribute = owners.SelectMany(owner => owner.GetAttributes())
-            .Any(applied => AttributeKinds.Of(applied.AttributeClass) == attribute || applied.AttributeClass?.Name == $"{disable}Attribute");
+            .Any(applied => AttributeKinds.Find(applied.AttributeClass) == attribute || applied.AttributeClass?.Name == $"{disable}Attribute");
         if (hasAttribute)
             return false;
 
@@ -35,11 +35,11 @@ internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces method
         if (acquiresLock)
             return false;
 
-        return !project.Names.Find(require, disable, "WithMetadata", "WithLockAttributesOf").Any(convention => MayReach(convention, call));
+        return !project.Names.Find(require, disable, "WithMetadata", "WithLockAttributesOf").Any(convention => MightApply(convention, call));
     }
 
     // A convention might apply to any endpoint, unless it's chained to a MapPost or similar call for a different handler.
-    private static bool MayReach(SimpleNameSyntax convention, SyntaxNode call)
+    private static bool MightApply(SimpleNameSyntax convention, SyntaxNode call)
     {
         var chain = SourceNames.Qualified(convention);
         var names = chain.DescendantTokens().Select(token => token.ValueText).ToList();

@@ -33,8 +33,8 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
                 start.RegisterSyntaxNodeAction(
                     node =>
                     {
-                        if (IsWrittenByUser(node) && find(node, types, check) is { } mistake)
-                            node.ReportDiagnostic(mistake);
+                        if (IsWrittenByUser(node) && find(node, types, check) is { } diagnostic)
+                            node.ReportDiagnostic(diagnostic);
                     },
                     kind);
         });
@@ -48,14 +48,14 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
     {
         var attribute = (AttributeSyntax)context.Node;
         if (!AttributeKinds.Names.Contains(SourceNames.Unqualified(attribute.Name)?.Identifier.ValueText, StringComparer.Ordinal)
-            || AttributeKinds.Of(Bind(context, attribute)?.ContainingType) is not { } kind)
+            || AttributeKinds.Find(Bind(context, attribute)?.ContainingType) is not { } kind)
             return null;
 
         var declaration = attribute.Parent!.Parent!;
         var owner = declaration is LambdaExpressionSyntax
             ? Bind(context, declaration)
             : context.SemanticModel.GetDeclaredSymbol(declaration, context.CancellationToken);
-        return check.FindMistake(kind, owner, attribute.GetLocation());
+        return check.FindDiagnostic(kind, owner, attribute.GetLocation());
     }
 
     private static Diagnostic? FindInConvention(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check)
@@ -81,7 +81,7 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
         if (context.SemanticModel.GetDeclaredSymbol(context.Node.Parent!.Parent!, context.CancellationToken) is not INamedTypeSymbol type)
             return null;
 
-        var isLockedOnlyByInterface = type.Is("RedisLocking.ILockedMessage") && Frameworks.IsRequest(type) && types.LockOn(type) is null;
+        var isLockedOnlyByInterface = type.Is("RedisLocking.ILockedMessage") && Frameworks.IsRequest(type) && types.FindLockedAttribute(type) is null;
         return isLockedOnlyByInterface
             ? check.FindMissingRegistration(AttributeKind.Locked, Place.Request, name.Identifier.ValueText, name.GetLocation())
             : null;

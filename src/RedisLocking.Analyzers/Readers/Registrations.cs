@@ -21,7 +21,7 @@ internal sealed class Registrations(AnalyzedProject project)
 
         var isRequest = place == Place.Request;
         var package = isRequest ? "RedisLocking.MediatR" : "RedisLocking.AspNetCore";
-        var advice = isRequest ? ForRequests() : ForEndpoints(attribute);
+        var advice = isRequest ? FindRequestAdvice() : FindEndpointAdvice(attribute);
         if (advice is null)
             return null;
 
@@ -32,7 +32,7 @@ internal sealed class Registrations(AnalyzedProject project)
         return advice is null || project.Libraries.Count > 0 || project.HasTests ? null : advice;
     }
 
-    private string? ForEndpoints(AttributeKind attribute)
+    private string? FindEndpointAdvice(AttributeKind attribute)
     {
         var isRegistered = Calls(Endpoints, "AddEndpointLocking")
             || Calls(Idempotency, "AddIdempotency")
@@ -41,19 +41,19 @@ internal sealed class Registrations(AnalyzedProject project)
             return null;
 
         var hasWebHost = project.Names.Has("WebApplication", "WebHost", "WebHostBuilder", "ConfigureWebHost", "ConfigureWebHostDefaults");
-        return hasWebHost ? Advise("AddEndpointLocking", "RedisLocking.AspNetCore") : null;
+        return hasWebHost ? FormatAdvice("AddEndpointLocking", "RedisLocking.AspNetCore") : null;
     }
 
-    private string? ForRequests()
+    private string? FindRequestAdvice()
     {
         if (Calls(MediatR, "AddMediatRLocking", "AddLocking") || !project.Names.Has("AddMediatR"))
             return null;
 
-        var advice = Advise("AddMediatRLocking", "RedisLocking.MediatR");
+        var advice = FormatAdvice("AddMediatRLocking", "RedisLocking.MediatR");
         return Calls(Endpoints, "AddLocking") ? $"{advice}, because AddLocking() outside of AddMediatR(…) is only for endpoints" : advice;
     }
 
-    private string Advise(string method, string package) =>
+    private string FormatAdvice(string method, string package) =>
         project.References(package) ? $"call builder.Services.{method}()" : $"call builder.Services.{method}() of the package {package}";
 
     // The containing type is checked because other types have methods with these names. A call that doesn't compile yet is treated as a match.

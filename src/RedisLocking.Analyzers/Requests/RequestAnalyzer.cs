@@ -31,11 +31,11 @@ internal sealed class RequestAnalyzer : DiagnosticAnalyzer
         if (type.TypeKind is not (TypeKind.Class or TypeKind.Struct) || type.IsAbstract || FindLock(type, types) is not { } locked)
             return;
 
-        foreach (var inner in WrittenTemplate.In(locked, "Inner", type.Locations[0], context.CancellationToken))
+        foreach (var inner in TemplateLiteral.FindAll(locked, "Inner", type.Locations[0], context.CancellationToken))
         {
-            var location = types.LockOn(type) is not null ? inner.Location : type.Locations[0];
-            if (RequestPath.FindMistakeInInner(type, inner.Text) is { } mistake)
-                context.ReportDiagnostic(Diagnostic.Create(Rules.UnknownPlaceholder, location, "Inner of [Locked]", mistake));
+            var location = types.FindLockedAttribute(type) is not null ? inner.Location : type.Locations[0];
+            if (RequestPath.ValidateInner(type, inner.Text) is { } error)
+                context.ReportDiagnostic(Diagnostic.Create(Rules.UnknownPlaceholder, location, "Inner of [Locked]", error));
         }
 
         if (!type.Is("MediatR.IBaseRequest", "MediatR.IStreamRequest") && !project.IsRequestOfFastEndpoint(type))
@@ -43,10 +43,10 @@ internal sealed class RequestAnalyzer : DiagnosticAnalyzer
 
         // If the type inherits the attribute, the template might be valid for other derived types, so the diagnostic is reported on
         // the type.
-        var templates = WrittenTemplate.In(locked, type.Locations[0], context.CancellationToken);
-        PlaceholderMistake.Report(
-            types.LockOn(type) is not null ? templates : templates.Select(template => template with { Location = type.Locations[0] }),
-            placeholder => RequestPath.FindMistake(type, placeholder),
+        var templates = TemplateLiteral.FindAll(locked, type.Locations[0], context.CancellationToken);
+        PlaceholderError.Report(
+            types.FindLockedAttribute(type) is not null ? templates : templates.Select(template => template with { Location = type.Locations[0] }),
+            placeholder => RequestPath.Validate(type, placeholder),
             context.ReportDiagnostic);
     }
 
@@ -54,7 +54,7 @@ internal sealed class RequestAnalyzer : DiagnosticAnalyzer
     {
         for (var declaring = type; declaring is not null; declaring = declaring.BaseType)
         {
-            if (types.LockOn(declaring) is { } locked)
+            if (types.FindLockedAttribute(declaring) is { } locked)
                 return locked;
         }
 

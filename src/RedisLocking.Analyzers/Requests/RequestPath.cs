@@ -9,42 +9,42 @@ namespace RedisLocking.Analyzers.Requests;
 /// <summary>Resolves a placeholder's path through properties, using the rules of <c>PlaceholderPath</c> in RedisLocking.Core.</summary>
 internal static class RequestPath
 {
-    public static PlaceholderMistake? FindMistake(INamedTypeSymbol request, LockPlaceholder placeholder)
+    public static PlaceholderError? Validate(INamedTypeSymbol request, LockPlaceholder placeholder)
     {
         if (PlaceholderSources.IsAvailableToMessages(placeholder.Source))
             return null; // These values come from the HTTP request that sends the message.
         if (placeholder.Source is { } source)
         {
-            return new PlaceholderMistake(
+            return new PlaceholderError(
                 $"has the source '{source}'; the placeholders of a request are its properties, without a source",
-                PlaceholderMistake.Rewrite(placeholder, null, placeholder.Path));
+                PlaceholderError.Rewrite(placeholder, null, placeholder.Path));
         }
 
         ITypeSymbol owner = request;
-        var steps = placeholder.Path.Split('.');
-        for (var index = 0; index < steps.Length; index++)
+        var segments = placeholder.Path.Split('.');
+        for (var index = 0; index < segments.Length; index++)
         {
             // The type argument of a type parameter is known only when the request is sent.
             if (owner.TypeKind is TypeKind.TypeParameter or TypeKind.Error)
                 return null;
 
-            var properties = Readable(owner).ToList();
-            if (properties.Find(property => property.Name == steps[index]) is not { } property)
-                return NoSuchProperty(placeholder, owner, steps, index, properties);
-            owner = WithoutNull(property.Type);
+            var properties = GetReadableProperties(owner).ToList();
+            if (properties.Find(property => property.Name == segments[index]) is not { } property)
+                return NoSuchProperty(placeholder, owner, segments, index, properties);
+            owner = UnwrapNullable(property.Type);
         }
 
-        return IsSingleValue(owner) ? null : NoSingleValue(owner);
+        return IsSingleValue(owner) ? null : NotSingleValue(owner);
     }
 
     /// <summary>Returns an error message, or null if the property that <c>Inner</c> specifies might contain a request.</summary>
-    public static string? FindMistakeInInner(INamedTypeSymbol wrapper, string inner)
+    public static string? ValidateInner(INamedTypeSymbol wrapper, string inner)
     {
-        if (Readable(wrapper).FirstOrDefault(property => property.Name == inner) is not { } found)
+        if (GetReadableProperties(wrapper).FirstOrDefault(property => property.Name == inner) is not { } found)
             return $"refers to '{inner}'; {wrapper.Name} {ListProperties(wrapper)}";
 
         // A request can derive from any of the application's unsealed types.
-        var type = WithoutNull(found.Type);
+        var type = UnwrapNullable(found.Type);
         var isClosed = type.IsSealed || type is IArrayTypeSymbol || type.ContainingNamespace?.ToDisplayString().Split('.')[0] == nameof(System);
         var isData = IsSingleValue(type)
             || type.AllInterfaces.Prepend(type).Any(candidate => candidate.SpecialType is SpecialType.System_Collections_IEnumerable);
@@ -58,30 +58,30 @@ internal static class RequestPath
         return $"refers to a {typeName}, which is never a request; specify the property that contains the request";
     }
 
-    private static PlaceholderMistake NoSuchProperty(
-        LockPlaceholder placeholder, ITypeSymbol owner, string[] steps, int index, List<IPropertySymbol> properties)
+    private static PlaceholderError NoSuchProperty(
+        LockPlaceholder placeholder, ITypeSymbol owner, string[] segments, int index, List<IPropertySymbol> properties)
     {
         var names = properties.Select(property => property.Name).Distinct(StringComparer.Ordinal).ToList();
-        var closest = Spelling.FindClosest(steps[index], names);
+        var closest = Spelling.FindClosest(segments[index], names);
         var replacement = closest is null ? null
-            : PlaceholderMistake.Rewrite(placeholder, null, string.Join(".", steps.Take(index).Append(closest).Concat(steps.Skip(index + 1))));
-        return new PlaceholderMistake($"refers to '{steps[index]}'; {owner.Name} {OwnedNames.List("property", names)}", replacement);
+            : PlaceholderError.Rewrite(placeholder, null, string.Join(".", segments.Take(index).Append(closest).Concat(segments.Skip(index + 1))));
+        return new PlaceholderError($"refers to '{segments[index]}'; {owner.Name} {NameList.Format("property", names)}", replacement);
     }
 
-    private static PlaceholderMistake NoSingleValue(ITypeSymbol type) =>
+    private static PlaceholderError NotSingleValue(ITypeSymbol type) =>
         new($"is a {type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)}, which is not a single value; "
             + $"specify one of its properties: it {ListProperties(type)}");
 
     private static string ListProperties(ITypeSymbol type) =>
-        OwnedNames.List("property", [.. Readable(type).Select(property => property.Name).Distinct(StringComparer.Ordinal)]);
+        NameList.Format("property", [.. GetReadableProperties(type).Select(property => property.Name).Distinct(StringComparer.Ordinal)]);
 
-    private static ITypeSymbol WithoutNull(ITypeSymbol type) =>
+    private static ITypeSymbol UnwrapNullable(ITypeSymbol type) =>
         type is INamedTypeSymbol { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T, TypeArguments: [var value] } ? value : type;
 
     // The most derived type comes first, so that a property which hides another is found first. An interface also has the
     // properties of its base interfaces.
-    private static IEnumerable<IPropertySymbol> Readable(ITypeSymbol type) =>
-        (type.TypeKind == TypeKind.Interface ? type.AllInterfaces.Prepend(type) : Bases(type))
+    private static IEnumerable<IPropertySymbol> GetReadableProperties(ITypeSymbol type) =>
+        (type.TypeKind == TypeKind.Interface ? type.AllInterfaces.Prepend(type) : GetTypeHierarchy(type))
         .SelectMany(owner => owner.GetMembers().OfType<IPropertySymbol>())
         .Where(property => property is { IsStatic: false, IsIndexer: false, DeclaredAccessibility: Accessibility.Public })
         .Where(property => property.GetMethod is { DeclaredAccessibility: Accessibility.Public });
@@ -90,25 +90,25 @@ internal static class RequestPath
         type.TypeKind is TypeKind.TypeParameter or TypeKind.Error
         || type.SpecialType == SpecialType.System_String
         || IsFormattable(type)
-        || HasOwnToString(type);
+        || HasCustomToString(type);
 
     private static bool IsFormattable(ITypeSymbol type) =>
         type.TypeKind == TypeKind.Enum
         || type.AllInterfaces.Prepend(type).Any(implemented => implemented is { Name: nameof(IFormattable), ContainingNamespace.Name: nameof(System) });
 
     // The generated ToString of a record is not accepted, because its result changes if a property is added.
-    private static bool HasOwnToString(ITypeSymbol type)
+    private static bool HasCustomToString(ITypeSymbol type)
     {
         if (type.TypeKind is TypeKind.Interface or TypeKind.Array or TypeKind.Dynamic)
             return false;
-        var method = Bases(type).SelectMany(owner => owner.GetMembers(nameof(ToString))).OfType<IMethodSymbol>()
+        var method = GetTypeHierarchy(type).SelectMany(owner => owner.GetMembers(nameof(ToString))).OfType<IMethodSymbol>()
             .FirstOrDefault(method => method is { Parameters.IsEmpty: true, IsStatic: false, DeclaredAccessibility: Accessibility.Public });
         return method is { IsImplicitlyDeclared: false }
             && method.ContainingType.SpecialType is not (SpecialType.System_Object or SpecialType.System_ValueType)
             && !method.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "CompilerGeneratedAttribute");
     }
 
-    private static IEnumerable<ITypeSymbol> Bases(ITypeSymbol? type)
+    private static IEnumerable<ITypeSymbol> GetTypeHierarchy(ITypeSymbol? type)
     {
         for (; type is not null; type = type.BaseType)
             yield return type;

@@ -24,7 +24,7 @@ internal sealed class InvalidTemplateAnalyzer : DiagnosticAnalyzer
 
             // Attributes are reported as object creations, except on lambdas and local functions.
             start.RegisterOperationAction(operation => Analyze(operation, types), OperationKind.ObjectCreation, OperationKind.Invocation);
-            start.RegisterOperationAction(operation => Report(operation, WrittenTemplate.KeyIn(operation.Operation)), OperationKind.SimpleAssignment);
+            start.RegisterOperationAction(operation => Report(operation, TemplateLiteral.FindKey(operation.Operation)), OperationKind.SimpleAssignment);
             start.RegisterOperationAction(operation => AnalyzeFunction(operation, types), OperationKind.AnonymousFunction, OperationKind.LocalFunction);
         });
     }
@@ -37,7 +37,7 @@ internal sealed class InvalidTemplateAnalyzer : DiagnosticAnalyzer
             IInvocationOperation call when types.IsRequireLock(call.TargetMethod) || types.IsTemplateParse(call.TargetMethod) => call.Arguments,
             _ => [],
         };
-        Report(context, WrittenTemplate.In(arguments));
+        Report(context, TemplateLiteral.FindAll(arguments));
     }
 
     private static void AnalyzeFunction(OperationAnalysisContext context, LockingTypes types)
@@ -48,18 +48,18 @@ internal sealed class InvalidTemplateAnalyzer : DiagnosticAnalyzer
             ILocalFunctionOperation { Syntax: LocalFunctionStatementSyntax { AttributeLists.Count: > 0 } } function => function.Symbol,
             _ => null,
         };
-        if (types.LockOn(symbol) is { } locked)
-            Report(context, WrittenTemplate.In(locked, context.Operation.Syntax.GetLocation(), context.CancellationToken));
-        if (types.IdempotencyOn(symbol) is { } idempotent)
-            Report(context, WrittenTemplate.In(idempotent, "Key", context.Operation.Syntax.GetLocation(), context.CancellationToken));
+        if (types.FindLockedAttribute(symbol) is { } locked)
+            Report(context, TemplateLiteral.FindAll(locked, context.Operation.Syntax.GetLocation(), context.CancellationToken));
+        if (types.FindIdempotentAttribute(symbol) is { } idempotent)
+            Report(context, TemplateLiteral.FindAll(idempotent, "Key", context.Operation.Syntax.GetLocation(), context.CancellationToken));
     }
 
-    private static void Report(OperationAnalysisContext context, IEnumerable<WrittenTemplate> templates)
+    private static void Report(OperationAnalysisContext context, IEnumerable<TemplateLiteral> templates)
     {
         foreach (var template in templates)
         {
-            if (TemplateParser.Parse(template.Text, out _) is { } mistake)
-                context.ReportDiagnostic(Diagnostic.Create(Rules.InvalidTemplate, template.Location, mistake));
+            if (TemplateParser.Parse(template.Text, out _) is { } error)
+                context.ReportDiagnostic(Diagnostic.Create(Rules.InvalidTemplate, template.Location, error));
         }
     }
 }

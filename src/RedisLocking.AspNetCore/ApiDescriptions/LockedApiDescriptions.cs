@@ -14,7 +14,7 @@ namespace RedisLocking.AspNetCore.ApiDescriptions;
 /// </summary>
 internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IOptions<IdempotencyOptions> idempotency) : IApiDescriptionProvider
 {
-    private static readonly ModelMetadata Text = new EmptyModelMetadataProvider().GetMetadataForType(typeof(string));
+    private static readonly ModelMetadata StringMetadata = new EmptyModelMetadataProvider().GetMetadataForType(typeof(string));
 
     // Runs after the framework's providers (-1000 and -1100), and adds to their descriptions.
     public int Order => -900;
@@ -22,21 +22,21 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
     public void OnProvidersExecuting(ApiDescriptionProviderContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        int[] ofLock = [StatusCodes.Status400BadRequest, options.Value.RejectionStatusCode, StatusCodes.Status503ServiceUnavailable];
-        int[] ofKey = [.. ofLock, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status422UnprocessableEntity];
+        int[] lockStatusCodes = [StatusCodes.Status400BadRequest, options.Value.RejectionStatusCode, StatusCodes.Status503ServiceUnavailable];
+        int[] idempotencyStatusCodes = [.. lockStatusCodes, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status422UnprocessableEntity];
         foreach (var description in context.Results)
         {
             var action = description.ActionDescriptor;
             var described = new Endpoint(requestDelegate: null, new([.. action.EndpointMetadata, action]), displayName: null);
-            var metadata = EffectiveLock.WithLockOfRequest(described).Metadata;
-            if (EffectiveLock.Of(metadata) is { } locked && IsTakenBy(description.HttpMethod, locked))
-                AddProblems(description, ofLock);
+            var metadata = EffectiveLock.AddRequestClassLock(described).Metadata;
+            if (EffectiveLock.Find(metadata) is { } locked && AppliesTo(description.HttpMethod, locked))
+                AddProblems(description, lockStatusCodes);
 
-            var mayBeUnsafeMethod = description.HttpMethod is not { } method || IdempotentEndpoint.Includes(method);
-            if (mayBeUnsafeMethod && IdempotentEndpoints.Effective(metadata) is { } idempotent)
+            var mayBeUnsafeMethod = description.HttpMethod is not { } method || IdempotentEndpoint.IsUnsafeMethod(method);
+            if (mayBeUnsafeMethod && IdempotentEndpoints.FindEffectiveAttribute(metadata) is { } idempotent)
             {
-                AddProblems(description, ofKey);
-                AddKey(description, IdempotentEndpoints.Policy(metadata, idempotent, idempotency.Value));
+                AddProblems(description, idempotencyStatusCodes);
+                AddKeyHeaders(description, IdempotentEndpoints.GetPolicy(metadata, idempotent, idempotency.Value));
             }
         }
     }
@@ -46,7 +46,7 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
         // Everything is done in OnProvidersExecuting.
     }
 
-    private static bool IsTakenBy(string? method, LockedAttribute locked) =>
+    private static bool AppliesTo(string? method, LockedAttribute locked) =>
         method is null || locked.Methods?.Contains(method, StringComparer.OrdinalIgnoreCase) is not false;
 
     private static void AddProblems(ApiDescription description, int[] statusCodes)
@@ -57,21 +57,21 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
         foreach (var statusCode in statusCodes)
         {
             if (!description.SupportedResponseTypes.Any(response => response.StatusCode == statusCode))
-                description.SupportedResponseTypes.Add(Problem(statusCode));
+                description.SupportedResponseTypes.Add(CreateProblemResponse(statusCode));
         }
     }
 
-    private static void AddKey(ApiDescription description, IdempotencyPolicy policy)
+    private static void AddKeyHeaders(ApiDescription description, IdempotencyPolicy policy)
     {
         var headers = policy.Key is { } key
             ? from placeholder in LockTemplate.Parse(key).Placeholders where placeholder.Source is "header" select placeholder.Path
             : [KeyHeader.Name];
         var parameters = description.ParameterDescriptions;
         foreach (var name in headers.Except(parameters.Select(static parameter => parameter.Name), StringComparer.OrdinalIgnoreCase).ToList())
-            parameters.Add(new() { Name = name, Source = BindingSource.Header, Type = typeof(string), ModelMetadata = Text, IsRequired = policy.RequireKey });
+            parameters.Add(new() { Name = name, Source = BindingSource.Header, Type = typeof(string), ModelMetadata = StringMetadata, IsRequired = policy.RequireKey });
     }
 
-    private static ApiResponseType Problem(int statusCode) => new()
+    private static ApiResponseType CreateProblemResponse(int statusCode) => new()
     {
         StatusCode = statusCode,
         Type = typeof(ProblemDetails),

@@ -7,8 +7,8 @@ internal sealed class SharedPolicies(IOptions<LockingOptions> options) : IConfig
 {
     public void Configure(LockPolicies policies)
     {
-        if (options.Value.DefaultPolicy is { } usual)
-            policies.Default = usual;
+        if (options.Value.DefaultPolicy is { } defaultPolicy)
+            policies.Default = defaultPolicy;
         foreach (var (name, policy) in options.Value.Policies)
             policies.Add(name, policy);
     }

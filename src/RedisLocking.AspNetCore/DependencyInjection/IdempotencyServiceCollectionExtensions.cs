@@ -37,7 +37,7 @@ public static class IdempotencyServiceCollectionExtensions
             options.Configure(configure);
 
         services.TryAddSingleton(provider => ActivatorUtilities.CreateInstance<AnswerStoreCheck>(provider, services));
-        services.TryAddSingleton<Callers>();
+        services.TryAddSingleton<CallerResolver>();
         services.TryAddSingleton<IdempotentEndpoints>();
         services.TryAddSingleton<IdempotentRun>();
         return services;

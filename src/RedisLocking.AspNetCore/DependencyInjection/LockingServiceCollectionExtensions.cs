@@ -37,7 +37,7 @@ public static class LockingServiceCollectionExtensions
         this IServiceCollection services, Action<LockingOptions>? locking = null, Action<IdempotencyOptions>? idempotency = null) =>
         services.AddLocking(locking)
             .AddIdempotency(idempotency)
-            .Replace(ServiceDescriptor.Singleton(static provider => new MissingMiddleware(provider, supplies: true)));
+            .Replace(ServiceDescriptor.Singleton(static provider => new EndpointPipeline(provider, addsMiddleware: true)));
 
     /// <summary>
     /// Adds only the services that <c>app.UseLocking()</c> requires, and none for MediatR. Prefer <c>builder.AddRedisLocks()</c>, which doesn't
@@ -59,7 +59,7 @@ public static class LockingServiceCollectionExtensions
         services.AddSingleton<IConfigureOptions<LockPolicies>, SharedPolicies>();
         services.AddMetrics();
         services.TryAddSingleton<ILockLeaseAccessor, LockLeaseAccessor>();
-        services.TryAddScoped<ILockLease>(InjectedLease.Of);
+        services.TryAddScoped<ILockLease>(InjectedLease.Create);
         services.AddSingleton<RequestMetrics>();
         services.AddSingleton<LockRejections>();
         services.AddSingleton<EndpointLocks>();

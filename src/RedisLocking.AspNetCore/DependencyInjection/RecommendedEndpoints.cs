@@ -12,7 +12,7 @@ namespace RedisLocking.AspNetCore.DependencyInjection;
 internal static class RecommendedEndpoints
 {
     // Clients that send no key are unaffected, and a duplicate of a running request waits for its response. The size is Kestrel's default limit.
-    private static readonly IdempotencyPolicy Idempotency = new() { RequireKey = false, Wait = TimeSpan.FromSeconds(30), MaxRequestBytes = 30_000_000 };
+    private static readonly IdempotencyPolicy DefaultIdempotencyPolicy = new() { RequireKey = false, Wait = TimeSpan.FromSeconds(30), MaxRequestBytes = 30_000_000 };
 
     public static void Add(IServiceCollection services)
     {
@@ -21,7 +21,7 @@ internal static class RecommendedEndpoints
 
         // The defaults come first, so that the application can change them.
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<IdempotencyOptions>>(
-            new ConfigureOptions<IdempotencyOptions>(static options => options.DefaultPolicy = Idempotency)));
+            new ConfigureOptions<IdempotencyOptions>(static options => options.DefaultPolicy = DefaultIdempotencyPolicy)));
         services.AddSingleton<IStartupFilter, LockExceptionHandler>();
         AddExceptionHandlerFirst(services);
     }

@@ -11,38 +11,38 @@ internal static partial class RequestLog
     private const string LockInHandler = "Acquire the lock in the event handler with locks.Mutex(name).TryAcquireAsync(), or send a [Locked] request from it";
 
     [LoggerMessage(1, LogLevel.Debug, "A request to {Route} was rejected because another caller holds its lock", EventName = "Refused")]
-    public static partial void Refused(this ILogger logger, string route);
+    public static partial void RejectedConflict(this ILogger logger, string route);
 
     [LoggerMessage(2, LogLevel.Warning, "A request to {Route} was rejected because the lock store is unavailable", EventName = "RefusedUnavailable")]
-    public static partial void RefusedUnavailable(this ILogger logger, string route, Exception failure);
+    public static partial void RejectedUnavailable(this ILogger logger, string route, Exception failure);
 
     [LoggerMessage(3, LogLevel.Warning,
         "The lock store is unavailable. A request to {Route} is served without its lock, as allowed by policy '{Policy}'", EventName = "Proceeds")]
-    public static partial void Proceeds(this ILogger logger, string route, string policy, Exception failure);
+    public static partial void ProceedingWithoutLock(this ILogger logger, string route, string policy, Exception failure);
 
     [LoggerMessage(4, LogLevel.Debug, "A request to {Route} was rejected with {StatusCode}: {Why}", EventName = "RefusedInvalid")]
-    public static partial void RefusedInvalid(this ILogger logger, string route, int statusCode, string why);
+    public static partial void RejectedInvalid(this ILogger logger, string route, int statusCode, string why);
 
     [LoggerMessage(5, LogLevel.Debug, "The client canceled a request to {Route} while it was waiting for its lock", EventName = "GivenUp")]
-    public static partial void GivenUp(this ILogger logger, string route);
+    public static partial void WaitCanceled(this ILogger logger, string route);
 
     [LoggerMessage(6, LogLevel.Warning, "The lock of a request to {Route} could not be released. The response is not affected")]
     public static partial void ReleaseFailed(this ILogger logger, string route, Exception failure);
 
     [LoggerMessage(7, LogLevel.Warning, "The lease of a request to {Route} was lost before the request ended", EventName = "Lost")]
-    public static partial void Lost(this ILogger logger, string route);
+    public static partial void LeaseLost(this ILogger logger, string route);
 
     [LoggerMessage(8, LogLevel.Error, "An endpoint that changed after startup is invalid. {Mistake}", EventName = "WrongEndpoint")]
-    public static partial void WrongEndpoint(this ILogger logger, string mistake);
+    public static partial void InvalidEndpoint(this ILogger logger, string mistake);
 
     [LoggerMessage(9, LogLevel.Warning,
         "The response to a request to {Route} is sent, but could not be stored. If the client retries, the request runs again", EventName = "AnswerNotKept")]
-    public static partial void AnswerNotKept(this ILogger logger, string route, Exception failure);
+    public static partial void ResponseNotStored(this ILogger logger, string route, Exception failure);
 
     [LoggerMessage(10, LogLevel.Warning,
         "The response to a request to {Route} was discarded because the request lost its lock. Another request with the same key might have started",
         EventName = "AnswerOutdated")]
-    public static partial void AnswerOutdated(this ILogger logger, string route);
+    public static partial void ResponseOutdated(this ILogger logger, string route);
 
     [LoggerMessage(11, LogLevel.Warning,
         "The idempotency store is unavailable. Processing the request to {Route} without checking for duplicates, as allowed by policy '{Policy}'")]
@@ -51,33 +51,33 @@ internal static partial class RequestLog
     [LoggerMessage(12, LogLevel.Warning,
         "The stored response for a request to {Route} cannot be read. A process with a different version might have written it",
         EventName = "AnswerUnreadable")]
-    public static partial void AnswerUnreadable(this ILogger logger, string route, Exception failure);
+    public static partial void ResponseUnreadable(this ILogger logger, string route, Exception failure);
 
     [LoggerMessage(13, LogLevel.Warning,
         "The response to a request to {Route} was discarded because the request was aborted. If the client retries, the request runs again",
         EventName = "AnswerAborted")]
-    public static partial void AnswerAborted(this ILogger logger, string route);
+    public static partial void ResponseAborted(this ILogger logger, string route);
 
     [LoggerMessage(14, LogLevel.Warning,
         "The response to a request to {Route} was discarded because it was cut off by a timeout or a swallowed exception", EventName = "AnswerCutOff")]
-    public static partial void AnswerCutOff(this ILogger logger, string route);
+    public static partial void ResponseTruncated(this ILogger logger, string route);
 
     [LoggerMessage(15, LogLevel.Warning,
         "Responses that are stored in {Store} are never replayed, because it is not registered as the IAnswerStore. "
         + "Call services.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<{Store}>())",
         EventName = "StoreUnread")]
-    public static partial void StoreUnread(this ILogger logger, string store);
+    public static partial void StoreNotRegistered(this ILogger logger, string store);
 
     [LoggerMessage(16, LogLevel.Warning,
         "Middleware failed after the response to a request to {Route} was stored, so a retry receives 410. "
         + "If that middleware commits a transaction, call app.UseIdempotency() and app.UseLocking() before it",
         EventName = "AnswerWithdrawn")]
-    public static partial void AnswerWithdrawn(this ILogger logger, string route);
+    public static partial void ResponseWithdrawn(this ILogger logger, string route);
 
     [LoggerMessage(17, LogLevel.Warning,
         "Multiple endpoints with the route {Route} cannot be distinguished, so one might replay the response of another. Call WithName(…) on each of them",
         EventName = "TwinsLookAlike")]
-    public static partial void TwinsLookAlike(this ILogger logger, string route);
+    public static partial void AmbiguousEndpoints(this ILogger logger, string route);
 
     [LoggerMessage(18, LogLevel.Warning, "A request to {Route} was rejected because its transaction lost a lock or the database failed")]
     public static partial void TransactionFailed(this ILogger logger, string route, Exception failure);
@@ -86,7 +86,7 @@ internal static partial class RequestLog
         "The response of {Route} is not stored in the transaction of its fenced message {Message}, so a retry after a crash might run the message again. "
         + "Add [Fenced] to the [Idempotent] endpoint",
         EventName = "AnswerBesideCommit")]
-    public static partial void AnswerBesideCommit(this ILogger logger, string route, string message);
+    public static partial void ResponseOutsideTransaction(this ILogger logger, string route, string message);
 
     [LoggerMessage(20, LogLevel.Warning,
         "Some placeholders match no handler input of a known type. Check their spelling, because a misspelled placeholder acquires no lock. "
@@ -140,15 +140,15 @@ internal static partial class RequestLog
         "This application previously stored its idempotent responses outside of Redis, with AddFence, AddFencing or a custom IAnswerStore. These responses "
         + "are no longer found, so a retry of such a request runs again. To prevent that, use the previous store until its responses have expired",
         EventName = "AnswersLeftBehind")]
-    public static partial void AnswersLeftBehind(this ILogger logger);
+    public static partial void PreviousStoreRemoved(this ILogger logger);
 
     [LoggerMessage(32, LogLevel.Debug,
         "Failed to check in Redis whether this application previously used a different idempotency store", EventName = "AnswersNotCompared")]
-    public static partial void AnswersNotCompared(this ILogger logger, Exception failure);
+    public static partial void PreviousStoreCheckFailed(this ILogger logger, Exception failure);
 
     [LoggerMessage(33, LogLevel.Warning,
         "A request failed with 503 because it lost its lock or the lock store is unavailable", EventName = "EndedUnavailable")]
-    public static partial void EndedUnavailable(this ILogger logger, Exception failure);
+    public static partial void FailedUnavailable(this ILogger logger, Exception failure);
 
     [LoggerMessage(34, LogLevel.Warning,
         "No request to {Route} has had an Idempotency-Key yet, and a request succeeded without it, so a retry would run again. Send the header from "

@@ -31,15 +31,15 @@ internal sealed class RequestMetrics
             "redislocking.idempotent.requests", "{request}", "Requests to idempotent endpoints, by route, policy and result.");
     }
 
-    public long Now() => _time.GetTimestamp();
+    public long GetTimestamp() => _time.GetTimestamp();
 
-    public TimeSpan Since(long timestamp) => _time.GetElapsedTime(timestamp);
+    public TimeSpan GetElapsedTime(long timestamp) => _time.GetElapsedTime(timestamp);
 
-    public void Asked(RequestTags tags, string result, long since)
+    public void RecordAttempt(RequestTags tags, string result, long startedAt)
     {
         Count(tags, result);
         if (_waits.Enabled)
-            _waits.Record(_time.GetElapsedTime(since).TotalSeconds, tags.RouteTag, tags.PolicyTag, RequestTags.ResultTag(result));
+            _waits.Record(_time.GetElapsedTime(startedAt).TotalSeconds, tags.RouteTag, tags.PolicyTag, RequestTags.ResultTag(result));
     }
 
     /// <summary>Counts a request without recording a wait time.</summary>
@@ -56,9 +56,9 @@ internal sealed class RequestMetrics
             _idempotent.Add(1, tags.RouteTag, tags.PolicyTag, RequestTags.ResultTag(result));
     }
 
-    public void Released(RequestTags tags, long grantedAt)
+    public void RecordRelease(RequestTags tags, long acquiredAt)
     {
         if (_holds.Enabled)
-            _holds.Record(_time.GetElapsedTime(grantedAt).TotalSeconds, tags.RouteTag, tags.PolicyTag);
+            _holds.Record(_time.GetElapsedTime(acquiredAt).TotalSeconds, tags.RouteTag, tags.PolicyTag);
     }
 }

@@ -15,26 +15,26 @@ internal static class EffectiveAttribute<TOn, TOff>
     where TOff : Attribute, new()
 {
     /// <summary>The instance that a convention adds to disable the attribute. Its identity distinguishes it from an attribute on a class.</summary>
-    public static readonly TOff OffByConvention = new();
+    public static readonly TOff DisabledByConvention = new();
 
     /// <summary>Returns the attribute that applies, or null if there's none or it's disabled.</summary>
-    public static TOn? Of(IReadOnlyList<object> metadata)
+    public static TOn? Find(IReadOnlyList<object> metadata)
     {
         var last = metadata.OfType<TOn>().LastOrDefault();
         var mayBeDisabled = last is not null && metadata.OfType<TOff>().Any();
-        return mayBeDisabled ? FindWinner(metadata) as TOn : last;
+        return mayBeDisabled ? FindEffectiveSetting(metadata) as TOn : last;
     }
 
     // ASP.NET Core lists the inherited attributes of a member after its declared ones, so a base class would override its derived class.
-    private static object FindWinner(IReadOnlyList<object> metadata)
+    private static object FindEffectiveSetting(IReadOnlyList<object> metadata)
     {
-        var settings = SettingsIn(metadata);
-        foreach (var member in metadata.SelectMany(MembersOf).Distinct())
+        var settings = GetSettings(metadata);
+        foreach (var member in metadata.SelectMany(GetMembers).Distinct())
         {
-            if (SettingsIn(member.GetCustomAttributes(inherit: true)) is [var nearer, var inherited]
-                && SettingsIn(member.GetCustomAttributes(inherit: false)).Count < 2)
+            if (GetSettings(member.GetCustomAttributes(inherit: true)) is [var derived, var inherited]
+                && GetSettings(member.GetCustomAttributes(inherit: false)).Count < 2)
             {
-                RemoveInherited(settings, nearer.GetType(), inherited.GetType());
+                RemoveInherited(settings, derived.GetType(), inherited.GetType());
             }
         }
 
@@ -42,29 +42,29 @@ internal static class EffectiveAttribute<TOn, TOff>
     }
 
     // Reflection creates new attribute instances on each call, so the pair is identified by its types.
-    private static void RemoveInherited(List<object> settings, Type nearer, Type inherited)
+    private static void RemoveInherited(List<object> settings, Type derived, Type inherited)
     {
         for (var index = 1; index < settings.Count; index++)
         {
-            if (settings[index - 1].GetType() != nearer || settings[index].GetType() != inherited || IsConvention(index - 1) || IsConvention(index))
+            if (settings[index - 1].GetType() != derived || settings[index].GetType() != inherited || IsConvention(index - 1) || IsConvention(index))
                 continue;
             settings.RemoveAt(index);
             return;
         }
 
-        bool IsConvention(int index) => ReferenceEquals(settings[index], OffByConvention);
+        bool IsConvention(int index) => ReferenceEquals(settings[index], DisabledByConvention);
     }
 
-    private static List<object> SettingsIn(IEnumerable<object> metadata) => [.. metadata.Where(static one => one is TOn or TOff)];
+    private static List<object> GetSettings(IEnumerable<object> metadata) => [.. metadata.Where(static item => item is TOn or TOff)];
 
-    private static MemberInfo[] MembersOf(object metadata) => metadata switch
+    private static MemberInfo[] GetMembers(object metadata) => metadata switch
     {
         ControllerActionDescriptor action => [action.ControllerTypeInfo, action.MethodInfo],
         CompiledPageActionDescriptor page => [page.HandlerTypeInfo],
         ComponentTypeMetadata component => [component.Type],
         HubMetadata hub => [hub.HubType],
         MethodInfo handler => [handler],
-        _ when GrpcMethods.IsMetadata(metadata) => GrpcMethods.MembersOf(metadata),
+        _ when GrpcMethods.IsMetadata(metadata) => GrpcMethods.GetMembers(metadata),
         _ => [],
     };
 }

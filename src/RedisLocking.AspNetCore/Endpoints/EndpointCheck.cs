@@ -20,29 +20,29 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
 
     /// <summary>Logs the errors of endpoints that change after startup.</summary>
     public void Watch(IEnumerable<EndpointDataSource> sources) =>
-        _subscriptions.AddRange(sources.Select(source => ChangeToken.OnChange(source.GetChangeToken, Report, source)));
+        _subscriptions.AddRange(sources.Select(source => ChangeToken.OnChange(source.GetChangeToken, LogErrors, source)));
 
     /// <exception cref="InvalidOperationException">The locks of some endpoints are invalid. The message lists these endpoints.</exception>
-    public void ThrowIfWrong(IReadOnlyList<Endpoint> endpoints)
+    public void ThrowIfInvalid(IReadOnlyList<Endpoint> endpoints)
     {
-        if (FindMistakes(endpoints) is [_, ..] mistakes)
-            throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
+        if (FindErrors(endpoints) is [_, ..] errors)
+            throw new InvalidOperationException(string.Join(Environment.NewLine, errors));
     }
 
     public void Dispose() => _subscriptions.ForEach(static subscription => subscription.Dispose());
 
-    private void Report(EndpointDataSource source)
+    private void LogErrors(EndpointDataSource source)
     {
-        foreach (var mistake in FindMistakes(source.Endpoints))
-            logger.WrongEndpoint(mistake);
+        foreach (var error in FindErrors(source.Endpoints))
+            logger.InvalidEndpoint(error);
     }
 
-    private List<string> FindMistakes(IReadOnlyList<Endpoint> endpoints)
+    private List<string> FindErrors(IReadOnlyList<Endpoint> endpoints)
     {
-        var mistakes = new List<string>();
+        var errors = new List<string>();
         foreach (var endpoint in endpoints.Select(pages.Load))
         {
-            mistakes.AddRange(RazorPages.FindMistakes(endpoint));
+            errors.AddRange(RazorPages.FindErrors(endpoint));
             try
             {
                 var isLocked = locks.Find(endpoint) is not null;
@@ -51,25 +51,25 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
                 if (isLocked && endpoint.Metadata.GetMetadata<HttpConnectionDispatcherOptions>() is { } connections)
                     connections.Transports &= ~HttpTransportType.LongPolling;
             }
-            catch (InvalidOperationException mistake)
+            catch (InvalidOperationException error)
             {
-                mistakes.Add(mistake.Message);
+                errors.Add(error.Message);
             }
         }
 
         // The next check reads the lock of each endpoint, which would throw for an invalid one.
-        return mistakes.Count > 0 ? mistakes : [.. FindUnlocked(endpoints.Select(pages.Load))];
+        return errors.Count > 0 ? errors : [.. FindGetOnlyRoutes(endpoints.Select(pages.Load))];
     }
 
     // If a lock name requires the body, a route that serves only GET never acquires the lock.
-    private IEnumerable<string> FindUnlocked(IEnumerable<Endpoint> endpoints) =>
-        endpoints.OfType<RouteEndpoint>().Where(endpoint => ChosenRoutes.Include(endpoint) && locks.Find(endpoint) is { Locked.Methods: null })
-            .GroupBy(static endpoint => ChosenRoutes.TextOf(endpoint.RoutePattern), StringComparer.OrdinalIgnoreCase)
-            .Where(route => !route.Any(CanTake))
+    private IEnumerable<string> FindGetOnlyRoutes(IEnumerable<Endpoint> endpoints) =>
+        endpoints.OfType<RouteEndpoint>().Where(endpoint => RouteSelection.IsSelected(endpoint) && locks.Find(endpoint) is { Locked.Methods: null })
+            .GroupBy(static endpoint => RouteSelection.FormatRoute(endpoint.RoutePattern), StringComparer.OrdinalIgnoreCase)
+            .Where(route => !route.Any(CanAcquireLock))
             .Select(static route =>
                 $"ForRoute(\"{route.Key}\") serves only GET, but its lock name requires the form or the body, so no request would acquire the lock. "
                 + "Specify the route that the form is posted to.");
 
-    private bool CanTake(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is not [_, ..] methods || methods.Any(locks.Find(endpoint)!.IsTakenBy);
+    private bool CanAcquireLock(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is not [_, ..] methods || methods.Any(locks.Find(endpoint)!.AppliesTo);
 }

@@ -8,7 +8,7 @@ namespace RedisLocking.AspNetCore.Endpoints;
 
 /// <summary>Describes the locks of an endpoint and acquires them according to its policy. Created once per endpoint.</summary>
 internal sealed class EndpointLock(
-    LockedAttribute locked, NameReader names, LockedMethods methods, LockPolicy policy, IServiceProvider services, RequestTags tags)
+    LockedAttribute locked, LockNameReader names, LockedMethods methods, LockPolicy policy, IServiceProvider services, RequestTags tags)
 {
     private readonly ConcurrentDictionary<LockPlaceholder, bool> _reportedPlaceholders = new();
 
@@ -17,7 +17,7 @@ internal sealed class EndpointLock(
 
     public LockedAttribute Locked => locked;
 
-    public NameReader Names => names;
+    public LockNameReader Names => names;
 
     public LockPolicy Policy => policy;
 
@@ -35,16 +35,16 @@ internal sealed class EndpointLock(
     public bool TryMarkReported(LockPlaceholder placeholder) => _reportedPlaceholders.TryAdd(placeholder, true);
 
     /// <summary>Determines whether requests with the specified HTTP method acquire the lock.</summary>
-    public bool IsTakenBy(string method) => methods.Include(method);
+    public bool AppliesTo(string method) => methods.Includes(method);
 
-    public ValueTask<LockSetAttempt> TryAcquireAsync(IReadOnlyList<LockName> wanted, TimeSpan wait, CancellationToken cancellationToken)
+    public ValueTask<LockSetAttempt> TryAcquireAsync(IReadOnlyList<LockName> lockNames, TimeSpan wait, CancellationToken cancellationToken)
     {
         if (wait != policy.Wait)
-            return Locks(policy with { Wait = wait }).TryAcquireAsync(wanted, cancellationToken);
+            return CreateLockSet(policy with { Wait = wait }).TryAcquireAsync(lockNames, cancellationToken);
 
-        _locks ??= Locks(policy);
-        return _locks.TryAcquireAsync(wanted, cancellationToken);
+        _locks ??= CreateLockSet(policy);
+        return _locks.TryAcquireAsync(lockNames, cancellationToken);
     }
 
-    private LockSet Locks(LockPolicy applied) => new(MissingProvider.Require(services), applied);
+    private LockSet CreateLockSet(LockPolicy effectivePolicy) => new(MissingProvider.Require(services), effectivePolicy);
 }

@@ -11,8 +11,8 @@ namespace RedisLocking.AspNetCore.Endpoints;
 /// <summary>Creates the <see cref="EndpointLock"/> of each endpoint, and caches it for the lifetime of the endpoint.</summary>
 internal sealed class EndpointLocks
 {
-    private readonly ConditionalWeakTable<Endpoint, EndpointLock?> _known = [];
-    private readonly ConditionalWeakTable<Endpoint, EndpointLock?>.CreateValueCallback _learn;
+    private readonly ConditionalWeakTable<Endpoint, EndpointLock?> _cache = [];
+    private readonly ConditionalWeakTable<Endpoint, EndpointLock?>.CreateValueCallback _createLock;
     private readonly IServiceProvider _services;
     private readonly IOptions<LockPolicies> _policies;
 
@@ -20,15 +20,15 @@ internal sealed class EndpointLocks
     {
         _services = services;
         _policies = policies;
-        _learn = endpoint => EffectiveLock.Of(endpoint.Metadata) is { } locked ? Make(endpoint, locked) : null;
+        _createLock = endpoint => EffectiveLock.Find(endpoint.Metadata) is { } locked ? Create(endpoint, locked) : null;
     }
 
     /// <summary>Returns the lock of the endpoint, or null if it has none.</summary>
     /// <exception cref="InvalidOperationException">The lock is invalid. The startup checks normally report this before any request.</exception>
     public EndpointLock? Find(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<LockedAttribute>() is null ? null : _known.GetValue(endpoint, _learn);
+        endpoint.Metadata.GetMetadata<LockedAttribute>() is null ? null : _cache.GetValue(endpoint, _createLock);
 
-    private EndpointLock Make(Endpoint endpoint, LockedAttribute locked)
+    private EndpointLock Create(Endpoint endpoint, LockedAttribute locked)
     {
         try
         {
@@ -37,19 +37,19 @@ internal sealed class EndpointLocks
             if (locked.Templates.Count == 0)
                 throw new FormatException("[Locked] has no name: write [Locked(\"order:{id}\")].");
 
-            var (policies, policyName) = PoliciesOf(endpoint, locked);
+            var (policies, policyName) = GetPolicies(endpoint, locked);
             var policy = policies.For(locked);
             var bindings = new EndpointBindings(endpoint, _services);
             var rules = new ValueRules(policy.WhenValueIsMissing, policies.AcceptAnyValue) { OptionalValues = locked.OptionalValues };
-            var names = new NameReader(locked.Templates, bindings, rules);
-            var asksToProceed = locked.WhenValueIsMissing is WhenValueIsMissing.Proceed
+            var names = new LockNameReader(locked.Templates, bindings, rules);
+            var isProceedExplicit = locked.WhenValueIsMissing is WhenValueIsMissing.Proceed
                 || policies.Get(locked.Policy).WhenValueIsMissing is WhenValueIsMissing.Proceed;
-            if (names.Rules.RefusesNothing && !asksToProceed)
-                ThrowIfNeverFilled(names, bindings);
+            if (names.Rules.NeverRejects && !isProceedExplicit)
+                ThrowIfPlaceholderIsUnmatched(names, bindings);
 
-            var methods = LockedMethods.Of(endpoint, locked, names);
+            var methods = LockedMethods.Create(endpoint, locked, names);
             if (locked.ShowConflictInForm)
-                RefusedForms.ThrowIfImpossible(endpoint, methods);
+                ConflictFormFilter.ThrowIfUnsupported(endpoint, methods);
             return new EndpointLock(locked, names, methods, policy, _services, new RequestTags(EndpointNames.GetRoute(endpoint), policyName))
             {
                 DisplayName = EndpointNames.GetMethodsAndRoute(endpoint),
@@ -57,16 +57,16 @@ internal sealed class EndpointLocks
                 IsFenced = endpoint.Metadata.GetMetadata<IFencedWork>() is not null,
             };
         }
-        catch (Exception mistake) when (mistake is FormatException or ArgumentException)
+        catch (Exception error) when (error is FormatException or ArgumentException)
         {
-            throw new InvalidOperationException($"The endpoint '{endpoint.DisplayName}' has an invalid lock. {mistake.Message}", mistake);
+            throw new InvalidOperationException($"The endpoint '{endpoint.DisplayName}' has an invalid lock. {error.Message}", error);
         }
     }
 
     // If no handler input matches a placeholder, every request might run without the lock, although the application didn't opt in to that.
-    private static void ThrowIfNeverFilled(NameReader names, EndpointBindings bindings)
+    private static void ThrowIfPlaceholderIsUnmatched(LockNameReader names, EndpointBindings bindings)
     {
-        if (names.Values.FirstOrDefault(value => !bindings.MayHave(value.Placeholder))?.Placeholder is not { } unknown)
+        if (names.Values.FirstOrDefault(value => !bindings.MayProvide(value.Placeholder))?.Placeholder is not { } unknown)
             return;
 
         var hint = unknown.Source is null
@@ -78,11 +78,11 @@ internal sealed class EndpointLocks
             + "set WhenValueIsMissing in [Locked]: Reject returns 400 for a request without it, and Proceed runs such a request without the lock.");
     }
 
-    private (LockPolicies Policies, string Name) PoliciesOf(Endpoint endpoint, LockedAttribute locked) =>
-        endpoint.Metadata.GetOrderedMetadata<InlinePolicy>().LastOrDefault(inline => inline.Locked == locked) is { } own
-            ? (new LockPolicies { Default = own.Policy, AcceptAnyValue = _policies.Value.AcceptAnyValue }, "own")
+    private (LockPolicies Policies, string Name) GetPolicies(Endpoint endpoint, LockedAttribute locked) =>
+        endpoint.Metadata.GetOrderedMetadata<InlinePolicy>().LastOrDefault(inline => inline.Locked == locked) is { } inlinePolicy
+            ? (new LockPolicies { Default = inlinePolicy.Policy, AcceptAnyValue = _policies.Value.AcceptAnyValue }, "own")
             : (_policies.Value, locked.Policy ?? "default");
 
     /// <summary>Gets the raw route pattern, or the display name if the endpoint has no route.</summary>
-    public static string Route(Endpoint endpoint) => (endpoint as RouteEndpoint)?.RoutePattern.RawText ?? endpoint.DisplayName ?? "";
+    public static string GetRawRoute(Endpoint endpoint) => (endpoint as RouteEndpoint)?.RoutePattern.RawText ?? endpoint.DisplayName ?? "";
 }

@@ -6,7 +6,7 @@ namespace RedisLocking.AspNetCore.Endpoints;
 internal sealed class GuardedEndpoint
 {
     /// <summary>Throws if a fenced endpoint wasn't selected by routing. Only the guarded copy begins the transaction.</summary>
-    public static void ThrowIfFenceIsOff(Endpoint endpoint)
+    public static void ThrowIfFenceIsBypassed(Endpoint endpoint)
     {
         if (endpoint.Metadata.GetMetadata<IFencedWork>() is not null && endpoint.Metadata.GetMetadata<GuardedEndpoint>() is null)
         {

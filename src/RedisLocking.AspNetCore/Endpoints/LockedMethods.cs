@@ -13,7 +13,7 @@ internal sealed class LockedMethods
 {
     private const string Get = "GET";
 
-    private static readonly string[] Standard = [Get, "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "CONNECT", "QUERY"];
+    private static readonly string[] StandardMethods = [Get, "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "CONNECT", "QUERY"];
 
     private static readonly LockedMethods All = new([], areLocked: false);
     private static readonly LockedMethods OnlyGet = new([Get], areLocked: true);
@@ -29,50 +29,50 @@ internal sealed class LockedMethods
     }
 
     /// <exception cref="FormatException">The attribute lists no method, an unknown method, or GET for a lock name that requires a form.</exception>
-    public static LockedMethods Of(Endpoint endpoint, LockedAttribute locked, NameReader names)
+    public static LockedMethods Create(Endpoint endpoint, LockedAttribute locked, LockNameReader names)
     {
         if (locked.Methods is { } methods)
-            return new LockedMethods(Checked(endpoint, methods, names.ReadsForm), areLocked: true);
+            return new LockedMethods(Validate(endpoint, methods, names.ReadsForm), areLocked: true);
 
         // A hub connection is one long GET request. The client's other requests belong to the same connection, and would conflict with its lock.
-        if (IsConnection(endpoint))
+        if (IsHubConnection(endpoint))
             return OnlyGet;
 
         // A single page endpoint handles both the GET that displays the form and the POST that submits it. A route that's selected with ForRoute can
         // also serve both. The GET has no body to read the lock name from.
         var readsBody = names.ReadsForm || names.ReadsJson;
-        var excludesGet = (names.ReadsForm && IsPage(endpoint)) || (readsBody && ChosenRoutes.Include(endpoint));
+        var excludesGet = (names.ReadsForm && IsPage(endpoint)) || (readsBody && RouteSelection.IsSelected(endpoint));
         return excludesGet ? AllButGet : All;
     }
 
-    public bool Include(string method) => _methods.Contains(WithoutVariants(method), StringComparer.OrdinalIgnoreCase) == _areLocked;
+    public bool Includes(string method) => _methods.Contains(Normalize(method), StringComparer.OrdinalIgnoreCase) == _areLocked;
 
-    private static string[] Checked(Endpoint endpoint, string[] methods, bool readsForm)
+    private static string[] Validate(Endpoint endpoint, string[] methods, bool readsForm)
     {
         if (methods.Length == 0)
             throw new FormatException("Methods of [Locked] is empty, so no request would acquire the lock. Remove it, or write Methods = [\"POST\"].");
 
-        var known = Standard.Concat(endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? []);
+        var known = StandardMethods.Concat(endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? []);
         if (methods.Except(known, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown)
             throw new FormatException($"Methods of [Locked] has '{unknown}', which is not an HTTP method that the endpoint serves.");
 
-        string[] distinct = [.. methods.Select(WithoutVariants)];
-        if (readsForm && distinct.Contains(Get, StringComparer.OrdinalIgnoreCase))
+        string[] normalized = [.. methods.Select(Normalize)];
+        if (readsForm && normalized.Contains(Get, StringComparer.OrdinalIgnoreCase))
         {
             throw new FormatException(
                 "Methods of [Locked] includes GET, but a GET request has no form to read the lock name from. Remove GET, or use another placeholder.");
         }
 
-        return distinct;
+        return normalized;
     }
 
     // HEAD runs the same handler as GET. A WebSocket connection starts with GET over HTTP/1.1, and with CONNECT over HTTP/2.
-    private static string WithoutVariants(string method) => HttpMethods.IsHead(method) || HttpMethods.IsConnect(method) ? Get : method;
+    private static string Normalize(string method) => HttpMethods.IsHead(method) || HttpMethods.IsConnect(method) ? Get : method;
 
     private static bool IsPage(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<PageActionDescriptor>() is not null || endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is not null;
 
     // The negotiate endpoint of a hub also has HubMetadata.
-    private static bool IsConnection(Endpoint endpoint) =>
+    private static bool IsHubConnection(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<HubMetadata>() is not null && endpoint.Metadata.GetMetadata<NegotiateMetadata>() is null;
 }

@@ -23,13 +23,13 @@ internal sealed class RazorPages(PageLoader? loader)
     }
 
     /// <summary>Finds lock attributes on handler methods. They have no effect there, because the handler is selected after all middleware has run.</summary>
-    public static IEnumerable<string> FindMistakes(Endpoint endpoint) =>
-        HandlersWith(endpoint, typeof(LockedAttribute), typeof(DisableLockingAttribute)).Select(handler =>
+    public static IEnumerable<string> FindErrors(Endpoint endpoint) =>
+        DescribeHandlersWith(endpoint, typeof(LockedAttribute), typeof(DisableLockingAttribute)).Select(handler =>
             $"{handler} cannot have its own lock, and cannot disable the lock of the page. "
             + "Put [Locked] on the page model, and list the HTTP methods to lock: [Locked(\"order:{id}\", Methods = [\"POST\"])].");
 
     /// <summary>Describes each handler method that has one of the attributes. A description is used as the subject of an error message.</summary>
-    public static IEnumerable<string> HandlersWith(Endpoint endpoint, params Type[] attributes) =>
+    public static IEnumerable<string> DescribeHandlersWith(Endpoint endpoint, params Type[] attributes) =>
         from handler in endpoint.Metadata.GetMetadata<CompiledPageActionDescriptor>()?.HandlerMethods ?? []
         let method = handler.MethodInfo
         where attributes.Any(attribute => method.IsDefined(attribute, inherit: true))

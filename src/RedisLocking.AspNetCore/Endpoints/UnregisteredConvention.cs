@@ -12,8 +12,8 @@ internal static class UnregisteredConvention
 {
     /// <param name="builder">The endpoint or group.</param>
     /// <param name="name">The name of the attribute.</param>
-    /// <param name="effective">Returns the attribute that applies, or null if the endpoint disables it.</param>
-    public static void Guard(IEndpointConventionBuilder builder, string name, Func<IReadOnlyList<object>, Attribute?> effective) =>
+    /// <param name="findEffective">Returns the attribute that applies, or null if the endpoint disables it.</param>
+    public static void Guard(IEndpointConventionBuilder builder, string name, Func<IReadOnlyList<object>, Attribute?> findEffective) =>
         builder.Add(endpoint =>
         {
             if (IsGuarded(endpoint.ApplicationServices) || endpoint.RequestDelegate is not { } run)
@@ -23,8 +23,8 @@ internal static class UnregisteredConvention
             var isAllowed = false;
             endpoint.RequestDelegate = context =>
             {
-                if (!isAllowed && !IsGuarded(context.RequestServices) && effective([.. endpoint.Metadata]) is not null)
-                    AttributeWithoutReader.Refuse(context.RequestServices, AttributeWithoutReader.OnEndpoint(name, endpoint.DisplayName));
+                if (!isAllowed && !IsGuarded(context.RequestServices) && findEffective([.. endpoint.Metadata]) is not null)
+                    AttributeWithoutReader.ThrowIfUnhandled(context.RequestServices, AttributeWithoutReader.OnEndpoint(name, endpoint.DisplayName));
                 isAllowed = true;
                 return run(context);
             };

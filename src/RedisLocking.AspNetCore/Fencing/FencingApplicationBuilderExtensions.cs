@@ -21,7 +21,7 @@ public static class FencingApplicationBuilderExtensions
     public static IApplicationBuilder UseFencingTokens(this IApplicationBuilder app)
     {
         ArgumentNullException.ThrowIfNull(app);
-        var store = app.ApplicationServices.GetService<IFencingTokenStore>() ?? new SeenTokens();
+        var store = app.ApplicationServices.GetService<IFencingTokenStore>() ?? new InMemoryFencingTokenStore();
         return app.Use(next => new FencingTokenMiddleware(next, store).InvokeAsync);
     }
 }

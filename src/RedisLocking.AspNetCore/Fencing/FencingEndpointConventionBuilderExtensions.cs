@@ -26,7 +26,7 @@ public static class FencingEndpointConventionBuilderExtensions
         if (context.Features.Get<IFencingTokenFeature>() is not null)
             return handle(context);
         if (!context.Request.Headers.ContainsKey(FencingHeaders.Token))
-            return FencingAnswers.MissingAsync(context);
+            return FencingResponses.WriteMissingTokenAsync(context);
         throw new InvalidOperationException(
             $"The endpoint '{context.GetEndpoint()?.DisplayName}' requires a fencing token, but the middleware that checks tokens did not run. "
             + "Call app.UseFencingTokens() before the endpoints.");

@@ -15,7 +15,7 @@ internal sealed class FencingTokenMiddleware(RequestDelegate next, IFencingToken
         var resources = context.Request.Headers[FencingHeaders.Resource];
         if (tokens.Count != 1 || resources.Count > 1 || !FencingToken.TryParse(tokens[0], CultureInfo.InvariantCulture, out var token))
         {
-            await FencingAnswers.UnreadableAsync(context).ConfigureAwait(false);
+            await FencingResponses.WriteInvalidTokenAsync(context).ConfigureAwait(false);
             return;
         }
 
@@ -23,7 +23,7 @@ internal sealed class FencingTokenMiddleware(RequestDelegate next, IFencingToken
         var resource = resources.Count == 1 ? resources[0]! : (context.Request.PathBase + context.Request.Path).ToUriComponent();
         if (!await store.TryAdvanceAsync(resource, token, context.RequestAborted).ConfigureAwait(false))
         {
-            await FencingAnswers.StaleAsync(context).ConfigureAwait(false);
+            await FencingResponses.WriteStaleTokenAsync(context).ConfigureAwait(false);
             return;
         }
 

@@ -5,7 +5,7 @@ namespace RedisLocking.AspNetCore.Frameworks;
 
 /// <summary>Passes the culture and other <see cref="AsyncLocal{T}"/> values from an action and its filters to the result.</summary>
 /// <remarks>
-/// In MVC, the result sees the values that a synchronous filter or action has set. They would be lost if <see cref="ActionArguments"/>
+/// In MVC, the result sees the values that a synchronous filter or action has set. They would be lost if <see cref="ActionArgumentsFilter"/>
 /// has to wait for a lock after model binding, because it then calls them from an async method.
 /// </remarks>
 internal sealed class AmbientStateFilter : IAlwaysRunResultFilter, IOrderedFilter

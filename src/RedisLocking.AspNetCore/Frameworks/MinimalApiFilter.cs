@@ -44,12 +44,12 @@ internal sealed class MinimalApiFilter
     public static bool IsNeededBy(Endpoint endpoint, IServiceProvider services)
     {
         var isLockedHandler = endpoint.Metadata.GetMetadata<LockedAttribute>() is not null && endpoint.Metadata.GetMetadata<MethodInfo>() is not null;
-        if (!isLockedHandler || FastEndpoint.Of(endpoint) is not null)
+        if (!isLockedHandler || FastEndpoint.Find(endpoint) is not null)
             return false;
 
         try
         {
-            return services.GetService<EndpointLocks>()?.Find(endpoint.With(run: null, new ShowsArguments())) is { Names.IsChecked: true };
+            return services.GetService<EndpointLocks>()?.Find(endpoint.With(run: null, new ArgumentCheckMetadata())) is { Names.IsChecked: true };
         }
         catch (InvalidOperationException)
         {

@@ -14,20 +14,20 @@ internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedA
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(context);
-        var began = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         try
         {
             var lease = await locks.Mutex(HealthCheckLock.Name).TryAcquireAsync(Wait, cancellationToken).ConfigureAwait(false);
             if (lease is null)
                 return new HealthCheckResult(context.Registration.FailureStatus, $"The health check's lock was not free within {Wait.TotalSeconds} s.");
 
-            var acquire = time.GetElapsedTime(began);
+            var acquire = time.GetElapsedTime(startedAt);
             var isReleased = await lease.ReleaseAsync().ConfigureAwait(false);
-            var took = time.GetElapsedTime(began);
-            var (status, description) = isReleased ? Judge(took) : (context.Registration.FailureStatus, "A lock was lost as soon as it was acquired.");
+            var elapsed = time.GetElapsedTime(startedAt);
+            var (status, description) = isReleased ? Evaluate(elapsed) : (context.Registration.FailureStatus, "A lock was lost as soon as it was acquired.");
             if (await ProviderFeatures.From(locks).GetWarningAsync(cancellationToken).ConfigureAwait(false) is { } warning)
                 description += $" Warning: {warning}";
-            return new HealthCheckResult(status, description, data: Data(acquire, release: took - acquire));
+            return new HealthCheckResult(status, description, data: CreateData(acquire, release: elapsed - acquire));
         }
         catch (LockUnavailableException failure)
         {
@@ -35,12 +35,12 @@ internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedA
         }
     }
 
-    private (HealthStatus Status, string Description) Judge(TimeSpan took) =>
-        took <= degradedAbove
+    private (HealthStatus Status, string Description) Evaluate(TimeSpan elapsed) =>
+        elapsed <= degradedAbove
             ? (HealthStatus.Healthy, "A lock was acquired and released.")
             : (HealthStatus.Degraded, $"Acquiring and releasing a lock took longer than {degradedAbove.TotalMilliseconds} ms.");
 
-    private static Dictionary<string, object> Data(TimeSpan acquire, TimeSpan release) => new(StringComparer.Ordinal)
+    private static Dictionary<string, object> CreateData(TimeSpan acquire, TimeSpan release) => new(StringComparer.Ordinal)
     {
         ["acquireMilliseconds"] = acquire.TotalMilliseconds,
         ["releaseMilliseconds"] = release.TotalMilliseconds,

@@ -7,7 +7,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Provides an extension method that adds a health check for the lock provider.</summary>
 public static class LockingHealthChecksBuilderExtensions
 {
-    private static readonly TimeSpan UsuallyDegradedAbove = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DefaultDegradedAbove = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Adds a health check that acquires and releases a dedicated lock with the registered <see cref="ILockProvider"/>. The result's data contains
@@ -29,7 +29,7 @@ public static class LockingHealthChecksBuilderExtensions
         TimeSpan? timeout = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var limit = degradedAbove ?? UsuallyDegradedAbove;
+        var limit = degradedAbove ?? DefaultDegradedAbove;
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero, nameof(degradedAbove));
         return builder.Add(new HealthCheckRegistration(
             name,

@@ -8,29 +8,29 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal static class ContentCodings
 {
     /// <summary>Returns the response in an encoding that the client accepts, or null if that isn't possible.</summary>
-    public static KeptAnswer? ForClient(KeptAnswer answer, HttpRequest request)
+    public static StoredResponse? ForClient(StoredResponse response, HttpRequest request)
     {
-        if (answer.Header(HeaderNames.ContentEncoding) is not { } coding)
-            return answer;
+        if (response.FindHeader(HeaderNames.ContentEncoding) is not { } coding)
+            return response;
 
         var accepted = request.GetTypedHeaders().AcceptEncoding;
-        var choice = accepted.FirstOrDefault(one => one.Value.Equals(coding, StringComparison.OrdinalIgnoreCase))
-            ?? accepted.FirstOrDefault(one => one.Value == "*");
+        var choice = accepted.FirstOrDefault(encoding => encoding.Value.Equals(coding, StringComparison.OrdinalIgnoreCase))
+            ?? accepted.FirstOrDefault(encoding => encoding.Value == "*");
         if (choice is { Quality: null or > 0 })
-            return answer;
+            return response;
 
         // According to RFC 9110, a request without the header accepts every encoding. Few such clients can decompress, so prefer the decoded
         // response.
-        return Decode(answer) ?? (request.Headers.ContainsKey(HeaderNames.AcceptEncoding) ? null : answer);
+        return Decode(response) ?? (request.Headers.ContainsKey(HeaderNames.AcceptEncoding) ? null : response);
     }
 
     /// <summary>Returns the decoded response, or null if its encoding is unknown or its body is invalid.</summary>
-    public static KeptAnswer? Decode(KeptAnswer answer)
+    public static StoredResponse? Decode(StoredResponse response)
     {
-        if (answer.Header(HeaderNames.ContentEncoding) is not { } coding)
-            return answer;
+        if (response.FindHeader(HeaderNames.ContentEncoding) is not { } coding)
+            return response;
 
-        using var coded = new MemoryStream(answer.Body.GetValueOrDefault().ToArray());
+        using var coded = new MemoryStream(response.Body.GetValueOrDefault().ToArray());
         using var decoder = coding.ToUpperInvariant() switch
         {
             "BR" => new BrotliStream(coded, CompressionMode.Decompress),
@@ -52,6 +52,6 @@ internal static class ContentCodings
             return null;
         }
 
-        return answer.Without([HeaderNames.ContentEncoding]) with { Body = plain.ToArray() };
+        return response.WithoutHeaders([HeaderNames.ContentEncoding]) with { Body = plain.ToArray() };
     }
 }

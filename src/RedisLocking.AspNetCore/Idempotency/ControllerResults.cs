@@ -8,23 +8,23 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>Converts between the results of controllers and those of minimal APIs.</summary>
 internal static class ControllerResults
 {
-    public static IResult ToResult(IActionResult result) => new OfController(result);
+    public static IResult ToResult(IActionResult result) => new ActionResultAdapter(result);
 
     /// <summary>Converts a result for use in a controller. A result that wasn't captured is unwrapped, so that the controller's filters see it.</summary>
     public static async Task<ActionResult> ToActionResultAsync(Task<IResult> pending)
     {
         var result = await pending.ConfigureAwait(false);
-        return result is OfController { Result: ActionResult original } ? original : new ForController(result);
+        return result is ActionResultAdapter { Result: ActionResult original } ? original : new HttpResultAdapter(result);
     }
 
-    private sealed record OfController(IActionResult Result) : IResult
+    private sealed record ActionResultAdapter(IActionResult Result) : IResult
     {
         public Task ExecuteAsync(HttpContext httpContext) =>
             Result.ExecuteResultAsync(new ActionContext(
                 httpContext, httpContext.GetRouteData(), httpContext.GetEndpoint()?.Metadata.GetMetadata<ActionDescriptor>() ?? new()));
     }
 
-    private sealed class ForController(IResult result) : ActionResult
+    private sealed class HttpResultAdapter(IResult result) : ActionResult
     {
         public override Task ExecuteResultAsync(ActionContext context) => result.ExecuteAsync(context.HttpContext);
     }

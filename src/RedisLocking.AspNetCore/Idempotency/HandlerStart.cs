@@ -17,15 +17,15 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
 
     public int Order => int.MaxValue;
 
-    /// <inheritdoc cref="PendingAnswer.BeginHandlerAsync"/>
-    public static ValueTask<bool> BeginAsync(HttpContext context) => PendingAnswer.Of(context)?.BeginHandlerAsync() ?? new(true);
+    /// <inheritdoc cref="PendingResponse.BeginHandlerAsync"/>
+    public static ValueTask<bool> BeginAsync(HttpContext context) => PendingResponse.Find(context)?.BeginHandlerAsync() ?? new(true);
 
     /// <summary>Wraps the endpoint in a delegate that reports the start of the handler, unless a filter or the framework reports it.</summary>
-    public static RequestDelegate Watch(Endpoint endpoint, RequestDelegate run) => IsReported(endpoint) ? run : async context =>
+    public static RequestDelegate Wrap(Endpoint endpoint, RequestDelegate run) => IsReported(endpoint) ? run : async context =>
     {
         // Reject an invalid antiforgery token here. The endpoint would also reject it, but only after the AtMostOnce record is written, which can't
         // be undone.
-        if (PendingAnswer.Of(context) is { Policy.AtMostOnce: true } && HasWrongToken(context))
+        if (PendingResponse.Find(context) is { Policy.AtMostOnce: true } && HasInvalidAntiforgeryToken(context))
             context.Response.StatusCode = StatusCodes.Status400BadRequest;
         else if (await BeginAsync(context).ConfigureAwait(false))
             await run(context).ConfigureAwait(false);
@@ -36,9 +36,9 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
     /// false, because the handler must not run twice. A rejection because of the path or the body can be stored, because a duplicate request would be
     /// rejected too.
     /// </summary>
-    public static bool WasPrevented(HttpContext context, Endpoint endpoint, KeptAnswer answer) => !IsReported(endpoint) && answer switch
+    public static bool WasRejectedBeforeHandler(HttpContext context, Endpoint endpoint, StoredResponse response) => !IsReported(endpoint) && response switch
     {
-        { Status: StatusCodes.Status400BadRequest } => HasWrongToken(context) || (answer.Body is { IsEmpty: true } && LacksHeader(context.Request, endpoint)),
+        { Status: StatusCodes.Status400BadRequest } => HasInvalidAntiforgeryToken(context) || (response.Body is { IsEmpty: true } && IsRequiredHeaderMissing(context.Request, endpoint)),
         { Status: StatusCodes.Status415UnsupportedMediaType, Body.IsEmpty: true } =>
             context.Request.ContentType is null && endpoint.Metadata.GetMetadata<IAcceptsMetadata>() is not null,
         _ => false,
@@ -59,7 +59,7 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
     public async Task OnPageHandlerExecutionAsync(PageHandlerExecutingContext context, PageHandlerExecutionDelegate next)
     {
         if (await BeginAsync(context.HttpContext).ConfigureAwait(false))
-            HalfAnswers.OnEnd(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
+            PartialResponseGuard.OnHandlerCompleted(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
     }
 
     private static async Task AwaitAndRunActionAsync(ValueTask<bool> canStart, HttpContext context, ActionExecutionDelegate next)
@@ -71,14 +71,14 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
     private static async Task ReportCompletionAsync(HttpContext context, Task<ActionExecutedContext> action)
     {
         var executed = await action.ConfigureAwait(false);
-        HalfAnswers.OnEnd(context, executed.Exception);
+        PartialResponseGuard.OnHandlerCompleted(context, executed.Exception);
     }
 
-    private static bool IsReported(Endpoint endpoint) => endpoint.Metadata.GetMetadata<ShowsArguments>() is not null || endpoint.HasFilter(Filter);
+    private static bool IsReported(Endpoint endpoint) => endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is not null || endpoint.HasFilter(Filter);
 
-    private static bool HasWrongToken(HttpContext context) => context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false };
+    private static bool HasInvalidAntiforgeryToken(HttpContext context) => context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false };
 
-    private static bool LacksHeader(HttpRequest request, Endpoint endpoint) =>
+    private static bool IsRequiredHeaderMissing(HttpRequest request, Endpoint endpoint) =>
         endpoint.Metadata.GetOrderedMetadata<IParameterBindingMetadata>().Any(parameter =>
             parameter is { IsOptional: false, ParameterInfo.ParameterType.IsArray: false }
             && parameter.ParameterInfo.GetCustomAttributes(inherit: true)

@@ -38,7 +38,7 @@ public static class IdempotencyEndpointConventionBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(idempotent);
         builder.Add(endpoint => endpoint.Metadata.Add(idempotent));
-        UnregisteredConvention.Guard(builder, AttributeWithoutReader.Idempotent, IdempotentEndpoints.Effective);
+        UnregisteredConvention.Guard(builder, AttributeWithoutReader.Idempotent, IdempotentEndpoints.FindEffectiveAttribute);
         return builder;
     }
 
@@ -47,7 +47,7 @@ public static class IdempotencyEndpointConventionBuilderExtensions
         where TBuilder : IEndpointConventionBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Add(static endpoint => endpoint.Metadata.Add(EffectiveAttribute<IdempotentAttribute, DisableIdempotencyAttribute>.OffByConvention));
+        builder.Add(static endpoint => endpoint.Metadata.Add(EffectiveAttribute<IdempotentAttribute, DisableIdempotencyAttribute>.DisabledByConvention));
         return builder;
     }
 }

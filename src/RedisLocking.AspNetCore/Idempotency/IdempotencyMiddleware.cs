@@ -13,17 +13,17 @@ internal sealed class IdempotencyMiddleware(
     RequestDelegate next,
     IdempotentEndpoints endpoints,
     ILockProvider locks,
-    IAnswerStore answers,
-    Callers callers,
+    IAnswerStore responseStore,
+    CallerResolver callerResolver,
     IdempotentRun run,
     LockRejections rejections,
     RequestMetrics metrics,
     IOptions<AntiforgeryOptions> antiforgery,
     ILogger<IdempotencyMiddleware> logger)
 {
-    private static readonly UnusableRequest MissingHeader = new(StatusCodes.Status400BadRequest, KeyHeader.MissingMessage);
-    private static readonly UnusableRequest InvalidHeader = new(StatusCodes.Status400BadRequest, KeyHeader.InvalidMessage);
-    private static readonly UnusableRequest WithOtherCoding = new(
+    private static readonly RequestError MissingHeader = new(StatusCodes.Status400BadRequest, KeyHeader.MissingMessage);
+    private static readonly RequestError InvalidHeader = new(StatusCodes.Status400BadRequest, KeyHeader.InvalidMessage);
+    private static readonly RequestError UnacceptableEncoding = new(
         StatusCodes.Status406NotAcceptable, "The request was already processed. To get its response, send the original Accept-Encoding header.");
 
     /// <summary>
@@ -40,11 +40,11 @@ internal sealed class IdempotencyMiddleware(
         if (endpoints.Find(endpoint) is not { } idempotent)
             return next(context);
 
-        GuardedEndpoint.ThrowIfFenceIsOff(endpoint);
+        GuardedEndpoint.ThrowIfFenceIsBypassed(endpoint);
         var mayHaveKey = idempotent.Key is not null || context.Request.Headers.ContainsKey(KeyHeader.Name);
         if (mayHaveKey)
-            idempotent.HeaderNeverSent?.TryTake();
-        if (!IdempotentEndpoint.Includes(context.Request.Method) || IdempotentEndpoint.IsErrorPage(context))
+            idempotent.HeaderNeverSent?.TrySet();
+        if (!IdempotentEndpoint.IsUnsafeMethod(context.Request.Method) || IdempotentEndpoint.IsErrorPage(context))
             return RunWithoutKeyAsync(context);
 
         return mayHaveKey || idempotent.Policy.RequireKey ? InvokeIdempotentAsync(context, idempotent) : RunWithoutValueAsync(context, idempotent);
@@ -58,7 +58,7 @@ internal sealed class IdempotencyMiddleware(
 
     private async Task InvokeIdempotentAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
-        if (context.Features.Get<ILockLeaseFeature>()?.Lease is not null && endpoint.LockedBeforeReplay.TryTake())
+        if (context.Features.Get<ILockLeaseFeature>()?.Lease is not null && endpoint.LockedBeforeReplay.TrySet())
             logger.LockedBeforeReplay(endpoint.Tags.Route);
 
         IdempotentRequest? request;
@@ -66,16 +66,16 @@ internal sealed class IdempotencyMiddleware(
         {
             request = await ReadAsync(context, endpoint).ConfigureAwait(false);
         }
-        catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
+        catch (Exception failure) when (RequestError.FromException(failure) is { } unusable)
         {
             var reason = failure is LockTemplateValueException ? LockRejectionReason.InvalidKey : LockRejectionReason.InvalidRequest;
-            await RefuseAsync(context, endpoint, unusable, reason).ConfigureAwait(false);
+            await RejectAsync(context, endpoint, unusable, reason).ConfigureAwait(false);
             return;
         }
 
         if (request is not null)
         {
-            await RunOrAnswerAsync(context, endpoint, request).ConfigureAwait(false);
+            await RunOrRespondAsync(context, endpoint, request).ConfigureAwait(false);
         }
         else if (endpoint.Key is not null)
         {
@@ -84,7 +84,7 @@ internal sealed class IdempotencyMiddleware(
         else
         {
             var error = string.IsNullOrEmpty(context.Request.Headers[KeyHeader.Name]) ? MissingHeader : InvalidHeader;
-            await RefuseAsync(context, endpoint, error, LockRejectionReason.InvalidKey).ConfigureAwait(false);
+            await RejectAsync(context, endpoint, error, LockRejectionReason.InvalidKey).ConfigureAwait(false);
         }
     }
 
@@ -95,13 +95,13 @@ internal sealed class IdempotencyMiddleware(
         if (context.Response.StatusCode >= StatusCodes.Status400BadRequest)
             return;
 
-        if (endpoint.HeaderNeverSent?.TryTake() is true)
+        if (endpoint.HeaderNeverSent?.TrySet() is true)
             logger.SucceededWithoutHeader(endpoint.Tags.Route);
-        if (endpoint.Key is { } key && key.CouldBeIn(context.Request) && key.NeverFound.TryTake())
+        if (endpoint.Key is { } key && key.CouldBeIn(context.Request) && key.NeverFound.TrySet())
             logger.SucceededWithoutKey(endpoint.Tags.Route, string.Join(", ", key.Reader.Values.Select(static value => value.Placeholder)));
     }
 
-    private async Task RunOrAnswerAsync(HttpContext context, IdempotentEndpoint endpoint, IdempotentRequest request)
+    private async Task RunOrRespondAsync(HttpContext context, IdempotentEndpoint endpoint, IdempotentRequest request)
     {
         var tags = endpoint.Tags;
         var policy = endpoint.Policy;
@@ -121,18 +121,18 @@ internal sealed class IdempotencyMiddleware(
         catch (LockUnavailableException failure)
         {
             metrics.CountIdempotent(tags, IdempotencyResults.Unavailable);
-            logger.RefusedUnavailable(tags.Route, failure);
+            logger.RejectedUnavailable(tags.Route, failure);
             await rejections.UnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
             return;
         }
         catch (InvalidDataException unreadable)
         {
             metrics.CountIdempotent(tags, IdempotencyResults.Unavailable);
-            logger.AnswerUnreadable(tags.Route, unreadable);
+            logger.ResponseUnreadable(tags.Route, unreadable);
             await rejections.UnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
             return;
         }
-        catch (OperationCanceledException) when (context.HasClientHungUp())
+        catch (OperationCanceledException) when (context.HasClientDisconnected())
         {
             metrics.CountIdempotent(tags, IdempotencyResults.Cancelled);
             context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
@@ -141,7 +141,7 @@ internal sealed class IdempotencyMiddleware(
 
         if (verdict is Verdict.Run { Record: var record })
         {
-            var pending = new PendingAnswer(answers, policy, request, record, lease!);
+            var pending = new PendingResponse(responseStore, policy, request, record, lease!);
             await run.RunAsync(context, WithHandlerStart(endpoint.Endpoint), endpoint, pending, IsInnermost).ConfigureAwait(false);
             return;
         }
@@ -150,18 +150,18 @@ internal sealed class IdempotencyMiddleware(
         var release = lease is null ? Task.CompletedTask : run.ReleaseAsync(lease, tags);
         if (verdict is not Verdict.Replay)
             await release.ConfigureAwait(false);
-        await AnswerAsync(context, endpoint, verdict).ConfigureAwait(false);
+        await RespondAsync(context, endpoint, verdict).ConfigureAwait(false);
     }
 
     // An endpoint that wasn't selected by routing has no guard to report the start of its handler.
     private RequestDelegate WithHandlerStart(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<GuardedEndpoint>() is null ? HandlerStart.Watch(endpoint, next) : next;
+        endpoint.Metadata.GetMetadata<GuardedEndpoint>() is null ? HandlerStart.Wrap(endpoint, next) : next;
 
     /// <summary>Acquires the key's lock and records the start of the request. If the lock isn't acquired, only reads the records.</summary>
     private async Task<(ILockLease? Lease, Verdict Verdict)> BeginAsync(
         IdempotentRequest request, IdempotentEndpoint endpoint, CancellationToken cancellationToken)
     {
-        var records = new RequestRecords(answers, request, endpoint.Policy.KeepFor);
+        var records = new RequestRecords(responseStore, request, endpoint.Policy.KeepFor);
         var mutex = locks.Mutex(request.Shared.Name, endpoint.Policy.Lock.Lease);
         var (lease, found) = await records.TryAcquireAsync(mutex, endpoint.Policy.Wait, cancellationToken).ConfigureAwait(false);
         if (lease is null)
@@ -179,9 +179,9 @@ internal sealed class IdempotencyMiddleware(
     }
 
     /// <summary>Responds to a request without running the endpoint.</summary>
-    private Task AnswerAsync(HttpContext context, IdempotentEndpoint endpoint, Verdict verdict)
+    private Task RespondAsync(HttpContext context, IdempotentEndpoint endpoint, Verdict verdict)
     {
-        var replay = verdict is Verdict.Replay { Answer: { Body: not null } kept } ? ContentCodings.ForClient(kept, context.Request) : null;
+        var replay = verdict is Verdict.Replay { Response: { Body: not null } stored } ? ContentCodings.ForClient(stored, context.Request) : null;
         metrics.CountIdempotent(endpoint.Tags, verdict switch
         {
             Verdict.Reused => IdempotencyResults.Reused,
@@ -192,18 +192,18 @@ internal sealed class IdempotencyMiddleware(
         {
             _ when replay is not null => ReplayAsync(context, replay),
             Verdict.Reused => rejections.KeyReusedAsync(context),
-            Verdict.Replay { Answer.IsOutcomeUnknown: true } => rejections.OutcomeUnknownAsync(context),
-            Verdict.Replay { Answer.Body: null } => rejections.AnswerGoneAsync(context),
-            Verdict.Replay => rejections.InvalidAsync(context, WithOtherCoding),
+            Verdict.Replay { Response.IsOutcomeUnknown: true } => rejections.OutcomeUnknownAsync(context),
+            Verdict.Replay { Response.Body: null } => rejections.ResponseGoneAsync(context),
+            Verdict.Replay => rejections.InvalidAsync(context, UnacceptableEncoding),
             _ => rejections.ConflictAsync(context, endpoint.Policy.RetryAfter),
         };
     }
 
-    private static Task ReplayAsync(HttpContext context, KeptAnswer answer)
+    private static Task ReplayAsync(HttpContext context, StoredResponse response)
     {
-        answer.WriteHead(context.Response);
-        context.Response.Headers[KeptAnswer.ReplayHeader] = "true";
-        return KeptAnswer.SendBodyAsync(context, answer.Body!.Value);
+        response.ApplyStatusAndHeaders(context.Response);
+        context.Response.Headers[StoredResponse.ReplayHeader] = "true";
+        return StoredResponse.SendBodyAsync(context, response.Body!.Value);
     }
 
     /// <summary>Reads the request, or returns null if it has no valid key.</summary>
@@ -212,14 +212,14 @@ internal sealed class IdempotencyMiddleware(
         var key = endpoint.Key is null
             ? KeyHeader.Find(context.Request)
             : await endpoint.Key.ReadAsync(context, endpoint.Policy.MaxRequestBytes).ConfigureAwait(false);
-        return key is null ? null : await IdempotentRequest.ReadAsync(context, endpoint, callers.Of(context), key, antiforgery.Value).ConfigureAwait(false);
+        return key is null ? null : await IdempotentRequest.ReadAsync(context, endpoint, callerResolver.Resolve(context), key, antiforgery.Value).ConfigureAwait(false);
     }
 
-    private Task RefuseAsync(HttpContext context, IdempotentEndpoint endpoint, UnusableRequest unusable, LockRejectionReason reason)
+    private Task RejectAsync(HttpContext context, IdempotentEndpoint endpoint, RequestError unusable, LockRejectionReason reason)
     {
         metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Invalid);
-        logger.RefusedInvalid(endpoint.Tags.Route, unusable.StatusCode, unusable.Why);
-        if (unusable.StatusCode is StatusCodes.Status413PayloadTooLarge && endpoint.Key is { IsInForm: true } && endpoint.LargeForm.TryTake())
+        logger.RejectedInvalid(endpoint.Tags.Route, unusable.StatusCode, unusable.Message);
+        if (unusable.StatusCode is StatusCodes.Status413PayloadTooLarge && endpoint.Key is { IsInForm: true } && endpoint.LargeForm.TrySet())
             logger.FormTooLarge(endpoint.Tags.Route, endpoint.Policy.MaxRequestBytes);
         return rejections.InvalidAsync(context, unusable, reason);
     }

@@ -53,7 +53,7 @@ public sealed class IdempotencyOptions
     }
 
     /// <exception cref="ArgumentException">There is no policy with this name, or a value of the attribute is out of range.</exception>
-    internal IdempotencyPolicy For(IdempotentAttribute attribute)
+    internal IdempotencyPolicy GetPolicy(IdempotentAttribute attribute)
     {
         var policy = attribute.Policy is null ? DefaultPolicy : GetNamedPolicy(attribute.Policy);
         if (attribute.ExplicitWait is < -1)

@@ -16,9 +16,9 @@ public sealed record IdempotencyPolicy
     public const int LargestAnswer = 16 * 1024 * 1024;
 
     private const int TooEarly = 425;
-    private const int LargestRequest = 1024 * 1024 * 1024;
+    private const int MaxRequestBytesLimit = 1024 * 1024 * 1024;
 
-    private static readonly FrozenSet<string> Cookies = FrozenSet.Create(StringComparer.OrdinalIgnoreCase, "Set-Cookie");
+    private static readonly FrozenSet<string> DefaultExcludedHeaders = FrozenSet.Create(StringComparer.OrdinalIgnoreCase, "Set-Cookie");
 
     /// <summary>
     /// Gets the location of the idempotency key in a request, in <see cref="LockTemplate"/> syntax, such as <c>{header:x-requestid}</c> or
@@ -71,7 +71,7 @@ public sealed record IdempotencyPolicy
     public int MaxRequestBytes
     {
         get;
-        init => field = value is >= 1 and <= LargestRequest
+        init => field = value is >= 1 and <= MaxRequestBytesLimit
             ? value
             : throw new ArgumentOutOfRangeException(nameof(MaxRequestBytes), value, $"{nameof(MaxRequestBytes)} must be 1 byte to 1 GB.");
     } = 1024 * 1024;
@@ -122,7 +122,7 @@ public sealed record IdempotencyPolicy
                 throw new ArgumentException($"{nameof(ExcludedHeaders)} has an empty name.", nameof(ExcludedHeaders));
             field = value.ToHashSet(StringComparer.OrdinalIgnoreCase);
         }
-    } = Cookies;
+    } = DefaultExcludedHeaders;
 
     /// <summary>
     /// Gets what happens if the store is unavailable: either the request is rejected with status code 503, or it runs even though it might be a
@@ -156,9 +156,9 @@ public sealed record IdempotencyPolicy
     internal LockPolicy Lock { get; private init; } = new();
 
     // After a double-click, the browser never receives the first response, so the replay must include the sign-in cookie.
-    internal IReadOnlyCollection<string> ExcludedHeadersFor(bool isOneBrowser) => isOneBrowser && ExcludedHeaders == Cookies ? [] : ExcludedHeaders;
+    internal IReadOnlyCollection<string> GetExcludedHeaders(bool isScopedToBrowser) => isScopedToBrowser && ExcludedHeaders == DefaultExcludedHeaders ? [] : ExcludedHeaders;
 
-    internal bool Keeps(int status) =>
+    internal bool ShouldStore(int status) =>
         status < StatusCodes.Status500InternalServerError
         && status is not (StatusCodes.Status408RequestTimeout or StatusCodes.Status409Conflict or TooEarly)
         && status is not (StatusCodes.Status429TooManyRequests or StatusCodes.Status499ClientClosedRequest)

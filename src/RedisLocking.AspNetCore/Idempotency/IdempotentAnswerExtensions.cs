@@ -36,7 +36,7 @@ public static class IdempotentAnswerExtensions
             ?? throw new InvalidOperationException(
                 "Cannot store the response because idempotency is not enabled for this endpoint. "
                 + "Apply [Idempotent] to the endpoint and call builder.AddRedisLocks().");
-        return feature.Answer is { } answer ? answer.KeepWithDataAsync(context, result, keep) : Task.FromResult(result);
+        return feature.Response is { } response ? response.StoreWithDataAsync(context, result, keep) : Task.FromResult(result);
     }
 
     /// <summary>
@@ -69,6 +69,6 @@ public static class IdempotentAnswerExtensions
     public static void DoNotKeepAnswer(this HttpContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        context.Features.Get<IdempotencyFeature>()?.Answer?.Discard();
+        context.Features.Get<IdempotencyFeature>()?.Response?.Discard();
     }
 }

@@ -17,19 +17,19 @@ internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy P
     public KeyTemplate? Key { get; init; }
 
     /// <summary>Gets the one-time warning that no request has included a key, or null unless the key is optional only by default.</summary>
-    public FirstReport? HeaderNeverSent { get; init; }
+    public OnceFlag? HeaderNeverSent { get; init; }
 
     /// <summary>Gets the one-time warning that a form with a key exceeds the size limit.</summary>
-    public FirstReport LargeForm { get; } = new();
+    public OnceFlag LargeForm { get; } = new();
 
     /// <summary>Gets the one-time warning that the response is stored outside the handler's transaction.</summary>
-    public FirstReport AnswerBesideCommit { get; } = new();
+    public OnceFlag ResponseStoredAfterCommit { get; } = new();
 
     /// <summary>Gets the one-time warning that a lock is acquired before the idempotency check, so that a replay also needs it.</summary>
-    public FirstReport LockedBeforeReplay { get; } = new();
+    public OnceFlag LockedBeforeReplay { get; } = new();
 
     /// <summary>Returns whether requests with this HTTP method can change state, and therefore must not run twice.</summary>
-    public static bool Includes(string method) =>
+    public static bool IsUnsafeMethod(string method) =>
         !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method) && !HttpMethods.IsOptions(method)
         && !HttpMethods.IsTrace(method) && !HttpMethods.IsConnect(method)
         && !method.Equals("QUERY", StringComparison.OrdinalIgnoreCase);
@@ -40,5 +40,5 @@ internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy P
     /// </summary>
     public static bool IsErrorPage(HttpContext context) =>
         context.Features.Get<IExceptionHandlerFeature>() is not null || context.Features.Get<IStatusCodeReExecuteFeature>() is not null
-        || RefusedForms.IsShowing(context);
+        || ConflictFormFilter.IsShowing(context);
 }

@@ -15,16 +15,16 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>Reads the idempotency settings of endpoints, and caches them for the lifetime of each endpoint.</summary>
 internal sealed class IdempotentEndpoints
 {
-    private readonly ConditionalWeakTable<Endpoint, IdempotentEndpoint?> _known = [];
+    private readonly ConditionalWeakTable<Endpoint, IdempotentEndpoint?> _cache = [];
     private readonly ConditionalWeakTable<Endpoint, IdempotentEndpoint?>.CreateValueCallback _read;
     private readonly IServiceProvider _services;
     private readonly RazorPages _pages;
     private readonly IOptions<IdempotencyOptions> _options;
     private readonly AnswerStoreCheck _stores;
-    private readonly FirstReport _storesChecked = new();
+    private readonly OnceFlag _storesChecked = new();
     private readonly ILogger _logger;
     private readonly IHostEnvironment? _host;
-    private readonly EndpointDataSource? _all;
+    private readonly EndpointDataSource? _endpointDataSource;
 
     public IdempotentEndpoints(
         IServiceProvider services,
@@ -33,7 +33,7 @@ internal sealed class IdempotentEndpoints
         AnswerStoreCheck stores,
         ILogger<IdempotentEndpoints> logger,
         IHostEnvironment? host = null,
-        EndpointDataSource? all = null)
+        EndpointDataSource? endpointDataSource = null)
     {
         _services = services;
         _pages = pages;
@@ -41,90 +41,90 @@ internal sealed class IdempotentEndpoints
         _stores = stores;
         _logger = logger;
         _host = host;
-        _all = all;
-        _read = endpoint => Effective(endpoint.Metadata) is { } idempotent ? Read(endpoint, idempotent) : null;
+        _endpointDataSource = endpointDataSource;
+        _read = endpoint => FindEffectiveAttribute(endpoint.Metadata) is { } idempotent ? Read(endpoint, idempotent) : null;
     }
 
     private string Application => _options.Value.Application ?? _host?.ApplicationName ?? "";
 
     /// <summary>Returns the attribute that applies, or null if there's none or the endpoint disables idempotency.</summary>
-    public static IdempotentAttribute? Effective(IReadOnlyList<object> metadata) =>
-        EffectiveAttribute<IdempotentAttribute, DisableIdempotencyAttribute>.Of(metadata);
+    public static IdempotentAttribute? FindEffectiveAttribute(IReadOnlyList<object> metadata) =>
+        EffectiveAttribute<IdempotentAttribute, DisableIdempotencyAttribute>.Find(metadata);
 
     /// <summary>Returns the policy of an endpoint that has the specified attribute.</summary>
     /// <exception cref="ArgumentException">The attribute is invalid.</exception>
-    public static IdempotencyPolicy Policy(IReadOnlyList<object> metadata, IdempotentAttribute idempotent, IdempotencyOptions options) =>
-        InlinePolicy(metadata, idempotent) ?? options.For(idempotent);
+    public static IdempotencyPolicy GetPolicy(IReadOnlyList<object> metadata, IdempotentAttribute idempotent, IdempotencyOptions options) =>
+        FindInlinePolicy(metadata, idempotent) ?? options.GetPolicy(idempotent);
 
     /// <summary>Returns the settings of the endpoint, or null if it isn't idempotent.</summary>
     /// <exception cref="InvalidOperationException">The settings are invalid.</exception>
     public IdempotentEndpoint? Find(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<IdempotentAttribute>() is null ? null : _known.GetValue(endpoint, _read);
+        endpoint.Metadata.GetMetadata<IdempotentAttribute>() is null ? null : _cache.GetValue(endpoint, _read);
 
     /// <summary>Validates all endpoints before the web server starts listening, so that invalid settings cause startup to fail.</summary>
     /// <exception cref="InvalidOperationException">Settings are invalid. The message lists each affected endpoint.</exception>
     public void Check(IEnumerable<Endpoint> endpoints)
     {
-        var mistakes = new List<string>();
+        var errors = new List<string>();
         var hasAny = false;
         foreach (var endpoint in endpoints.Select(_pages.Load))
         {
-            mistakes.AddRange(FindHandlerMistakes(endpoint));
+            errors.AddRange(FindPageHandlerErrors(endpoint));
             try
             {
                 hasAny |= Find(endpoint) is not null;
             }
-            catch (InvalidOperationException mistake)
+            catch (InvalidOperationException error)
             {
-                mistakes.Add(mistake.Message);
+                errors.Add(error.Message);
             }
         }
 
-        if (mistakes.Count > 0)
-            throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
+        if (errors.Count > 0)
+            throw new InvalidOperationException(string.Join(Environment.NewLine, errors));
 
-        if (hasAny && _storesChecked.TryTake())
+        if (hasAny && _storesChecked.TrySet())
             _stores.Run(Application);
     }
 
-    private static IdempotencyPolicy? InlinePolicy(IReadOnlyList<object> metadata, IdempotentAttribute idempotent) =>
+    private static IdempotencyPolicy? FindInlinePolicy(IReadOnlyList<object> metadata, IdempotentAttribute idempotent) =>
         metadata.OfType<InlineIdempotencyPolicy>().LastOrDefault(inline => inline.Idempotent == idempotent)?.Policy;
 
     private IdempotentEndpoint Read(Endpoint endpoint, IdempotentAttribute idempotent)
     {
         if (endpoint.IsHubOrGrpc())
-            throw Mistake("It is a SignalR hub or a gRPC method, whose responses cannot be stored.", innerException: null);
+            throw CreateError("It is a SignalR hub or a gRPC method, whose responses cannot be stored.", innerException: null);
 
         try
         {
-            var name = InlinePolicy(endpoint.Metadata, idempotent) is not null ? "own" : idempotent.Policy ?? "default";
-            var policy = Policy(endpoint.Metadata, idempotent, _options.Value);
+            var name = FindInlinePolicy(endpoint.Metadata, idempotent) is not null ? "own" : idempotent.Policy ?? "default";
+            var policy = GetPolicy(endpoint.Metadata, idempotent, _options.Value);
             if (policy is { AtMostOnce: true, WhenUnavailable: WhenUnavailable.Proceed })
-                throw Mistake("Its policy has AtMostOnce, but WhenUnavailable.Proceed would run a request again. Remove one of them.", innerException: null);
+                throw CreateError("Its policy has AtMostOnce, but WhenUnavailable.Proceed would run a request again. Remove one of them.", innerException: null);
 
             var identity = new Lazy<EndpointIdentity>(() => Identify(endpoint), LazyThreadSafetyMode.PublicationOnly);
-            return new IdempotentEndpoint(endpoint, policy, new RequestTags(EndpointLocks.Route(endpoint), name), identity)
+            return new IdempotentEndpoint(endpoint, policy, new RequestTags(EndpointLocks.GetRawRoute(endpoint), name), identity)
             {
                 Key = policy.Key is { } key
-                    ? new KeyTemplate(key, new EndpointBindings(endpoint, _services), policy.RequireKey) { LeavesBadForms = RecommendedSetUp.IsIn(_services) }
+                    ? new KeyTemplate(key, new EndpointBindings(endpoint, _services), policy.RequireKey) { IgnoresUnreadableForms = RecommendedSetUp.IsRegistered(_services) }
                     : null,
-                HeaderNeverSent = idempotent.ExplicitRequireKey is null && RecommendedSetUp.IsIn(_services) ? new() : null,
+                HeaderNeverSent = idempotent.ExplicitRequireKey is null && RecommendedSetUp.IsRegistered(_services) ? new() : null,
             };
         }
-        catch (Exception mistake) when (mistake is FormatException or ArgumentException)
+        catch (Exception error) when (error is FormatException or ArgumentException)
         {
-            throw Mistake(mistake.Message, mistake);
+            throw CreateError(error.Message, error);
         }
 
-        InvalidOperationException Mistake(string what, Exception? innerException) =>
-            new($"The endpoint '{endpoint.DisplayName}' cannot be [Idempotent]. {what}", innerException);
+        InvalidOperationException CreateError(string reason, Exception? innerException) =>
+            new($"The endpoint '{endpoint.DisplayName}' cannot be [Idempotent]. {reason}", innerException);
     }
 
     private EndpointIdentity Identify(Endpoint endpoint)
     {
-        var identity = new EndpointIdentity(Application, endpoint, _all?.Endpoints ?? []);
+        var identity = new EndpointIdentity(Application, endpoint, _endpointDataSource?.Endpoints ?? []);
         if (identity.HasLookalike)
-            _logger.TwinsLookAlike(EndpointLocks.Route(endpoint));
+            _logger.AmbiguousEndpoints(EndpointLocks.GetRawRoute(endpoint));
         return identity;
     }
 
@@ -132,8 +132,8 @@ internal sealed class IdempotentEndpoints
     /// Reports idempotency attributes on page handler methods. They have no effect there, because ASP.NET Core selects the method after all
     /// middleware has run.
     /// </summary>
-    private static IEnumerable<string> FindHandlerMistakes(Endpoint endpoint) =>
-        RazorPages.HandlersWith(endpoint, typeof(IdempotentAttribute), typeof(DisableIdempotencyAttribute)).Select(handler =>
+    private static IEnumerable<string> FindPageHandlerErrors(Endpoint endpoint) =>
+        RazorPages.DescribeHandlersWith(endpoint, typeof(IdempotentAttribute), typeof(DisableIdempotencyAttribute)).Select(handler =>
             $"{handler} cannot be [Idempotent] by itself, and cannot disable the idempotency of the page. "
             + "Put [Idempotent] on the page model. A GET needs no key.");
 }

@@ -9,74 +9,74 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>Runs the first request with an idempotency key, stores its response, and then sends it.</summary>
 internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics metrics, ILogger<IdempotentRun> logger)
 {
-    public async Task RunAsync(HttpContext context, RequestDelegate next, IdempotentEndpoint endpoint, PendingAnswer pending, bool isInnermost)
+    public async Task RunAsync(HttpContext context, RequestDelegate next, IdempotentEndpoint endpoint, PendingResponse pending, bool isInnermost)
     {
         var policy = endpoint.Policy;
         var tags = endpoint.Tags;
         var lease = pending.Lease;
         var lifetime = new RunLifetime(context, lease.Lost);
         if (isInnermost)
-            lifetime.FollowTimeout();
-        var captured = CapturedResponse.Begin(context, policy.MaxAnswerBytes, lifetime.FollowClient);
-        var inner = new OpenRelease(captured);
-        pending.OpenRelease = isInnermost ? inner : null;
+            lifetime.CancelOnTimeout();
+        var captured = CapturedResponse.Begin(context, policy.MaxAnswerBytes, lifetime.CancelOnDisconnect);
+        var innerRelease = new PendingRelease(captured);
+        pending.PendingRelease = isInnermost ? innerRelease : null;
         var request = new RunningRequest(tags.Route);
-        KeptAnswer? answer;
-        var reply = StoreReply.NotAsked;
+        StoredResponse? response;
+        var reply = StoreReply.NotAttempted;
         try
         {
-            answer = await RunEndpointAsync(context, request, next, pending, captured, lifetime).ConfigureAwait(false);
-            if (answer is not null && HandlerStart.WasPrevented(context, endpoint.Endpoint, answer))
+            response = await RunEndpointAsync(context, request, next, pending, captured, lifetime).ConfigureAwait(false);
+            if (response is not null && HandlerStart.WasRejectedBeforeHandler(context, endpoint.Endpoint, response))
                 pending.Discard();
-            if (answer is not null && AnswerRules.ShouldStore(pending.State, policy, answer))
-                reply = await KeepAsync(pending, answer, tags).ConfigureAwait(false);
+            if (response is not null && ResponseRules.ShouldStore(pending.State, policy, response))
+                reply = await StoreAsync(pending, response, tags).ConfigureAwait(false);
         }
         catch
         {
             metrics.CountIdempotent(tags, IdempotencyResults.Executed);
-            await inner.Answered.ConfigureAwait(false);
+            await innerRelease.Completion.ConfigureAwait(false);
             await ReleaseAsync(lease, tags).ConfigureAwait(false);
             throw;
         }
 
-        var delivery = AnswerRules.Deliver(pending.State, policy, new RunEnd(answer, reply)
+        var delivery = ResponseRules.GetDelivery(pending.State, policy, new RunOutcome(response, reply)
         {
             IsLost = lifetime.IsLost,
             IsAborted = lifetime.IsAborted,
             IsStopped = lifetime.IsStopped,
-            IsPassedOn = captured.IsPassedOn,
+            IsForwarded = captured.IsForwarded,
             IsInnermost = isInnermost,
             HasMessageCommitted = request.CommittedMessage is not null,
         });
         metrics.CountIdempotent(tags, delivery.Result);
         Log(delivery.Problem, pending, tags);
-        if (delivery.IsBesideCommit && endpoint.AnswerBesideCommit.TryTake())
-            logger.AnswerBesideCommit(tags.Route, request.CommittedMessage!.Name);
+        if (delivery.IsStoredAfterCommit && endpoint.ResponseStoredAfterCommit.TrySet())
+            logger.ResponseOutsideTransaction(tags.Route, request.CommittedMessage!.Name);
 
         // Release the key's lock last, so that a retry doesn't conflict with a lock that this request still holds.
-        await inner.Answered.ConfigureAwait(false);
+        await innerRelease.Completion.ConfigureAwait(false);
         var release = ReleaseAsync(lease, tags);
         if (delivery.AwaitsRelease)
             await release.ConfigureAwait(false);
 
         switch (delivery.Reply)
         {
-            case ClientReply.Answer:
-                await KeptAnswer.SendBodyAsync(context, answer!.Body!.Value).ConfigureAwait(false);
+            case ClientResponse.EndpointResponse:
+                await StoredResponse.SendBodyAsync(context, response!.Body!.Value).ConfigureAwait(false);
                 break;
-            case ClientReply.WithdrawableAnswer:
+            case ClientResponse.WithdrawableResponse:
                 WithdrawOnLaterFailure(context.Response, pending, tags);
-                await KeptAnswer.SendBodyAsync(context, answer!.Body!.Value).ConfigureAwait(false);
+                await StoredResponse.SendBodyAsync(context, response!.Body!.Value).ConfigureAwait(false);
                 break;
-            case ClientReply.Gone:
-                captured.Undo();
-                await rejections.AnswerGoneAsync(context).ConfigureAwait(false);
+            case ClientResponse.Gone:
+                captured.ResetStatusAndHeaders();
+                await rejections.ResponseGoneAsync(context).ConfigureAwait(false);
                 break;
-            case ClientReply.Unavailable:
-                captured.Undo();
+            case ClientResponse.Unavailable:
+                captured.ResetStatusAndHeaders();
                 await rejections.UnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
                 break;
-            case ClientReply.Abort:
+            case ClientResponse.Abort:
                 context.Abort();
                 break;
         }
@@ -99,23 +99,23 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
     /// Runs the endpoint and returns its response, without the body if the body is truncated. Returns null if the endpoint was canceled, because many
     /// results then return normally although their output is incomplete.
     /// </summary>
-    private static async Task<KeptAnswer?> RunEndpointAsync(
-        HttpContext context, RunningRequest request, RequestDelegate next, PendingAnswer pending, CapturedResponse captured, RunLifetime lifetime)
+    private static async Task<StoredResponse?> RunEndpointAsync(
+        HttpContext context, RunningRequest request, RequestDelegate next, PendingResponse pending, CapturedResponse captured, RunLifetime lifetime)
     {
         try
         {
-            var cancelledBeforeStart = false;
-            context.Response.OnStarting(() => Task.FromResult(cancelledBeforeStart = lifetime.WasCancelled));
+            var canceledBeforeStart = false;
+            context.Response.OnStarting(() => Task.FromResult(canceledBeforeStart = lifetime.WasCanceled));
             context.Features.Set(new IdempotencyFeature(pending.Caller, pending));
             await request.RunAsync(() => next(context)).ConfigureAwait(false);
-            if (pending.State.IsHeldBack || (lifetime.IsLost && !pending.State.IsCommitted))
+            if (pending.State.IsSuppressed || (lifetime.IsLost && !pending.State.IsCommitted))
                 return null;
             if (lifetime.IsAborted)
                 return lifetime is { IsAbortedByTimeout: true, IsLost: false } ? captured.WithoutBody : null;
 
-            var answer = await captured.EndAsync().ConfigureAwait(false);
-            var isTruncated = CutOffAnswers.IsCutOff(answer, context.Response.ContentLength, cancelledBeforeStart, lifetime.WasCancelled);
-            return isTruncated ? captured.WithoutBody : answer;
+            var response = await captured.EndAsync().ConfigureAwait(false);
+            var isTruncated = TruncationDetector.IsTruncated(response, context.Response.ContentLength, canceledBeforeStart, lifetime.WasCanceled);
+            return isTruncated ? captured.WithoutBody : response;
         }
         catch (Exception stopped) when (stopped is OperationCanceledException or LockLostException && (lifetime.IsLost || lifetime.IsAborted))
         {
@@ -128,13 +128,13 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         finally
         {
             await lifetime.DisposeAsync().ConfigureAwait(false);
-            captured.Leave();
+            captured.RestoreFeatures();
             context.Features.Set<IdempotencyFeature>(null); // An error page that re-executes the pipeline must not store a response.
         }
     }
 
     /// <summary>Withdraws the stored success response if outer middleware, which might commit after the endpoint, turns it into a server error.</summary>
-    private void WithdrawOnLaterFailure(HttpResponse response, PendingAnswer pending, RequestTags tags)
+    private void WithdrawOnLaterFailure(HttpResponse response, PendingResponse pending, RequestTags tags)
     {
         var isWithdrawn = false;
         response.OnStarting(WithdrawIfFailedAsync);
@@ -146,41 +146,41 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
                 return;
 
             isWithdrawn = true;
-            logger.AnswerWithdrawn(tags.Route);
-            var reply = await KeepAsync(pending, KeptAnswer.OutcomeUnknown, tags).ConfigureAwait(false);
-            if (reply is StoreReply.Refused)
-                logger.AnswerOutdated(tags.Route);
+            logger.ResponseWithdrawn(tags.Route);
+            var reply = await StoreAsync(pending, StoredResponse.OutcomeUnknown, tags).ConfigureAwait(false);
+            if (reply is StoreReply.Rejected)
+                logger.ResponseOutdated(tags.Route);
         }
     }
 
-    private void Log(AnswerProblem problem, PendingAnswer pending, RequestTags tags)
+    private void Log(ResponseProblem problem, PendingResponse pending, RequestTags tags)
     {
         switch (problem)
         {
-            case AnswerProblem.Outage:
-                logger.RefusedUnavailable(tags.Route, pending.Outage!);
+            case ResponseProblem.Outage:
+                logger.RejectedUnavailable(tags.Route, pending.Outage!);
                 break;
-            case AnswerProblem.Outdated:
-                logger.AnswerOutdated(tags.Route);
+            case ResponseProblem.Outdated:
+                logger.ResponseOutdated(tags.Route);
                 break;
-            case AnswerProblem.Aborted:
-                logger.AnswerAborted(tags.Route);
+            case ResponseProblem.Aborted:
+                logger.ResponseAborted(tags.Route);
                 break;
-            case AnswerProblem.CutOff:
-                logger.AnswerCutOff(tags.Route);
+            case ResponseProblem.Truncated:
+                logger.ResponseTruncated(tags.Route);
                 break;
         }
     }
 
-    private async Task<StoreReply> KeepAsync(PendingAnswer pending, KeptAnswer answer, RequestTags tags)
+    private async Task<StoreReply> StoreAsync(PendingResponse pending, StoredResponse response, RequestTags tags)
     {
         try
         {
-            return await pending.KeepAsync(answer).ConfigureAwait(false) ? StoreReply.Stored : StoreReply.Refused;
+            return await pending.StoreAsync(response).ConfigureAwait(false) ? StoreReply.Stored : StoreReply.Rejected;
         }
         catch (LockUnavailableException failure)
         {
-            logger.AnswerNotKept(tags.Route, failure);
+            logger.ResponseNotStored(tags.Route, failure);
             return StoreReply.Failed;
         }
     }

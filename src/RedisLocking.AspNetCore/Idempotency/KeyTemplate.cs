@@ -12,26 +12,26 @@ internal sealed class KeyTemplate
     /// <exception cref="FormatException">The template is invalid.</exception>
     public KeyTemplate(string template, EndpointBindings bindings, bool isRequired)
     {
-        Reader = new NameReader([template], bindings, new ValueRules(isRequired ? WhenValueIsMissing.Reject : WhenValueIsMissing.Proceed));
+        Reader = new LockNameReader([template], bindings, new ValueRules(isRequired ? WhenValueIsMissing.Reject : WhenValueIsMissing.Proceed));
         _isRequired = isRequired;
         if (!Reader.Values.Any())
             throw new FormatException($"Its Key '{template}' has no placeholder, so all requests would share one key. Example: {{header:x-requestid}}.");
     }
 
-    public NameReader Reader { get; }
+    public LockNameReader Reader { get; }
 
     /// <summary>Gets a value indicating whether an unreadable form is treated as a form without a key.</summary>
-    public bool LeavesBadForms { get; init; }
+    public bool IgnoresUnreadableForms { get; init; }
 
     public bool IsInForm => Reader.ReadsForm;
 
     /// <summary>Gets the one-time warning that no request has included the optional key.</summary>
-    public FirstReport NeverFound { get; } = new();
+    public OnceFlag NeverFound { get; } = new();
 
     public bool CouldBeIn(HttpRequest request) => !IsInForm || FormBody.IsForm(request);
 
     /// <summary>Returns the key, or null if the request has no key and doesn't require one.</summary>
-    /// <inheritdoc cref="NameReader.Name" path="/exception"/>
+    /// <inheritdoc cref="LockNameReader.FormatNames" path="/exception"/>
     public async ValueTask<string?> ReadAsync(HttpContext context, int maxBodyBytes)
     {
         if (!_isRequired && !CouldBeIn(context.Request))
@@ -40,9 +40,9 @@ internal sealed class KeyTemplate
         RequestNames names;
         try
         {
-            names = Name(await Reader.ReadAsync(context, maxBodyBytes).ConfigureAwait(false));
+            names = CreateNames(await Reader.ReadAsync(context, maxBodyBytes).ConfigureAwait(false));
         }
-        catch (Exception failure) when (failure is UnusableRequestException or BadHttpRequestException && LeavesBadForms && IsInForm && !_isRequired)
+        catch (Exception failure) when (failure is InvalidRequestException or BadHttpRequestException && IgnoresUnreadableForms && IsInForm && !_isRequired)
         {
             return null; // The application can't read the form either, and returns its own error.
         }
@@ -50,24 +50,24 @@ internal sealed class KeyTemplate
         if (names.All is not [var key, ..])
             return null;
 
-        NeverFound.TryTake();
+        NeverFound.TrySet();
         return key.Value;
     }
 
     // A lock name can't contain braces, but a key can, as in the header. Braces are escaped only if the key is otherwise rejected, because the names
     // of existing records must not change.
-    private RequestNames Name(RequestValues values)
+    private RequestNames CreateNames(RequestValues values)
     {
         try
         {
-            return Reader.Name(values);
+            return Reader.FormatNames(values);
         }
         catch (LockTemplateValueException)
         {
-            return Reader.Name(values with { OfTemplates = [Array.ConvertAll(values.OfTemplates[0], WithoutBraces)] });
+            return Reader.FormatNames(values with { ByTemplate = [Array.ConvertAll(values.ByTemplate[0], EscapeBraces)] });
         }
 
-        static PlaceholderValue WithoutBraces(PlaceholderValue value) =>
+        static PlaceholderValue EscapeBraces(PlaceholderValue value) =>
             value with { Text = value.Text?.Replace("{", "%7B", StringComparison.Ordinal).Replace("}", "%7D", StringComparison.Ordinal) };
     }
 }

@@ -12,19 +12,19 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposable
 {
     private readonly HttpContext _context;
-    private readonly IHttpRequestLifetimeFeature _ofServer;
+    private readonly IHttpRequestLifetimeFeature _inner;
     private readonly CancellationToken _lost;
     private readonly CancellationTokenSource _stop = new(); // Never disposed, because another thread may be about to abort the request.
     private readonly CancellationTokenRegistration _onLoss;
-    private CancellationTokenRegistration _onHangUp;
+    private CancellationTokenRegistration _onDisconnect;
     private CancellationTokenRegistration _onTimeout;
-    private bool _wasCancelledFurtherIn;
+    private bool _wasInnerTokenCanceled;
     private volatile bool _isAborted;
 
     public RunLifetime(HttpContext context, CancellationToken lost)
     {
         _context = context;
-        _ofServer = context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
+        _inner = context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
         _lost = lost;
         RequestAborted = _stop.Token;
         _onLoss = StopOn(lost);
@@ -37,13 +37,13 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
         get;
         set
         {
-            _wasCancelledFurtherIn |= field.IsCancellationRequested;
+            _wasInnerTokenCanceled |= field.IsCancellationRequested;
             field = value;
         }
     }
 
     /// <summary>Gets a value indicating whether the endpoint's cancellation token, or one that inner middleware substituted, was canceled.</summary>
-    public bool WasCancelled => _wasCancelledFurtherIn || RequestAborted.IsCancellationRequested;
+    public bool WasCanceled => _wasInnerTokenCanceled || RequestAborted.IsCancellationRequested;
 
     /// <summary>Gets a value indicating whether the request's lock was lost.</summary>
     public bool IsLost => _lost.IsCancellationRequested;
@@ -64,35 +64,35 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
     {
         IsAbortedByTimeout = _context.HasTimedOut();
         _isAborted = true;
-        _ofServer.Abort();
+        _inner.Abort();
         _stop.Cancel();
     }
 
     /// <summary>Starts canceling the endpoint when the client disconnects.</summary>
-    public void FollowClient()
+    public void CancelOnDisconnect()
     {
-        if (_onHangUp == default)
-            _onHangUp = StopOn(_ofServer.RequestAborted);
+        if (_onDisconnect == default)
+            _onDisconnect = StopOn(_inner.RequestAborted);
     }
 
     /// <summary>Starts canceling the endpoint when the timeout of outer middleware elapses.</summary>
-    public void FollowTimeout()
+    public void CancelOnTimeout()
     {
         if (_context.Features.Get<IHttpRequestTimeoutFeature>()?.RequestTimeoutToken is not { } timeout)
             return;
 
         // The timeouts middleware returns 504 only if its cancellation token is canceled before the endpoint stops. A client disconnect also cancels
         // that token, so it's observed only after the timeout.
-        var ofMiddleware = _ofServer.RequestAborted;
-        _onTimeout = timeout.UnsafeRegister(_ => ofMiddleware.UnsafeRegister(Stop, _stop), state: null);
+        var middlewareToken = _inner.RequestAborted;
+        _onTimeout = timeout.UnsafeRegister(_ => middlewareToken.UnsafeRegister(Stop, _stop), state: null);
     }
 
     /// <summary>Restores the original request lifetime feature.</summary>
     public async ValueTask DisposeAsync()
     {
-        _context.Features.Set(_ofServer);
+        _context.Features.Set(_inner);
         await _onLoss.DisposeAsync().ConfigureAwait(false);
-        await _onHangUp.DisposeAsync().ConfigureAwait(false);
+        await _onDisconnect.DisposeAsync().ConfigureAwait(false);
         await _onTimeout.DisposeAsync().ConfigureAwait(false);
     }
 

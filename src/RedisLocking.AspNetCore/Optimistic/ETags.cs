@@ -9,15 +9,15 @@ namespace RedisLocking.AspNetCore.Optimistic;
 /// <summary>Converts between versions and entity tags, such as <c>"1795267544633547"</c>. A key never reuses a version, so the tags are strong.</summary>
 internal static class ETags
 {
-    public static EntityTagHeaderValue Of(long version) => new(string.Create(CultureInfo.InvariantCulture, $"\"{version}\""));
+    public static EntityTagHeaderValue FromVersion(long version) => new(string.Create(CultureInfo.InvariantCulture, $"\"{version}\""));
 
     /// <summary>Returns whether the request's <c>If-None-Match</c> header matches the version.</summary>
-    public static bool IsKnown(HttpRequest request, long version) =>
+    public static bool MatchesIfNoneMatch(HttpRequest request, long version) =>
         EntityTagHeaderValue.TryParseList(request.Headers.IfNoneMatch, out var tags)
-        && tags.Any(tag => tag.Tag == "*" || tag.Compare(Of(version), useStrongComparison: false));
+        && tags.Any(tag => tag.Tag == "*" || tag.Compare(FromVersion(version), useStrongComparison: false));
 
     /// <summary>Parses an <c>If-Match</c> header, or returns null if it's invalid. A tag that isn't a version matches no entry.</summary>
-    public static Expected? Read(StringValues ifMatch)
+    public static Expected? ParseIfMatch(StringValues ifMatch)
     {
         if (!EntityTagHeaderValue.TryParseList(ifMatch, out var tags) || tags is not [var tag])
             return null;

@@ -32,7 +32,7 @@ public sealed class IfMatch
         var header = context.Request.Headers.IfMatch;
         if (header.Count == 0)
             return new(new IfMatch(isGiven: false, Expected.Any));
-        return ETags.Read(header) is { } expected
+        return ETags.ParseIfMatch(header) is { } expected
             ? new(new IfMatch(isGiven: true, expected))
             : throw new UnreadableIfMatchException();
     }

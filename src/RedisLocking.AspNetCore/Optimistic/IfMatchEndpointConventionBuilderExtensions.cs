@@ -25,7 +25,7 @@ public static class IfMatchEndpointConventionBuilderExtensions
     }
 
     private static Task InvokeAsync(HttpContext context, RequestDelegate handle) =>
-        context.Request.Headers.IfMatch.Count > 0 ? InvokeWithVersionAsync(context, handle) : VersionAnswers.MissingAsync(context);
+        context.Request.Headers.IfMatch.Count > 0 ? InvokeWithVersionAsync(context, handle) : VersionResponses.WriteMissingVersionAsync(context);
 
     private static async Task InvokeWithVersionAsync(HttpContext context, RequestDelegate handle)
     {
@@ -35,7 +35,7 @@ public static class IfMatchEndpointConventionBuilderExtensions
         }
         catch (VersionConflictException conflict) when (!context.Response.HasStarted)
         {
-            await VersionAnswers.StaleAsync(context, conflict).ConfigureAwait(false);
+            await VersionResponses.WriteStaleVersionAsync(context, conflict).ConfigureAwait(false);
         }
     }
 }

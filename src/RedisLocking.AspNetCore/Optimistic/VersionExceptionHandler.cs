@@ -12,19 +12,19 @@ internal sealed class VersionExceptionHandler : IExceptionHandler
         switch (exception)
         {
             case UnreadableIfMatchException unreadable:
-                await VersionAnswers.UnreadableAsync(httpContext, unreadable.Message).ConfigureAwait(false);
+                await VersionResponses.WriteInvalidHeaderAsync(httpContext, unreadable.Message).ConfigureAwait(false);
                 return true;
 
             case VersionConflictException conflict when httpContext.Request.Headers.IfMatch.Count > 0:
-                await VersionAnswers.StaleAsync(httpContext, conflict).ConfigureAwait(false);
+                await VersionResponses.WriteStaleVersionAsync(httpContext, conflict).ConfigureAwait(false);
                 return true;
 
             case VersionConflictException or StmConflictException:
-                await VersionAnswers.ConflictAsync(httpContext).ConfigureAwait(false);
+                await VersionResponses.WriteConflictAsync(httpContext).ConfigureAwait(false);
                 return true;
 
             case StoreUnavailableException:
-                await VersionAnswers.UnavailableAsync(httpContext).ConfigureAwait(false);
+                await VersionResponses.WriteUnavailableAsync(httpContext).ConfigureAwait(false);
                 return true;
 
             default:

@@ -17,9 +17,9 @@ public static class VersionedResults
     {
         public Task ExecuteAsync(HttpContext httpContext)
         {
-            httpContext.Response.GetTypedHeaders().ETag = ETags.Of(version);
+            httpContext.Response.GetTypedHeaders().ETag = ETags.FromVersion(version);
             var method = httpContext.Request.Method;
-            var isKnown = (HttpMethods.IsGet(method) || HttpMethods.IsHead(method)) && ETags.IsKnown(httpContext.Request, version);
+            var isKnown = (HttpMethods.IsGet(method) || HttpMethods.IsHead(method)) && ETags.MatchesIfNoneMatch(httpContext.Request, version);
             return (isKnown ? TypedResults.StatusCode(StatusCodes.Status304NotModified) : value).ExecuteAsync(httpContext);
         }
     }

@@ -23,12 +23,12 @@ namespace RedisLocking.AspNetCore.Problems;
 [JsonSerializable(typeof(DateTimeOffset))]
 internal sealed partial class ProblemJson : JsonSerializerContext
 {
-    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonTypeInfo<ProblemDetails>?> Missing = [];
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonTypeInfo<ProblemDetails>?> MetadataCache = [];
 
     /// <summary>Returns metadata that uses the application's JSON options, or null if the application can already serialize problem details.</summary>
     public static JsonTypeInfo<ProblemDetails>? FindMissingMetadata(HttpContext context) =>
         context.RequestServices.GetService<IOptions<JsonOptions>>()?.Value.SerializerOptions is { } options
-            ? Missing.GetValue(options, FindMissingMetadata)
+            ? MetadataCache.GetValue(options, FindMissingMetadata)
             : null;
 
     private static JsonTypeInfo<ProblemDetails>? FindMissingMetadata(JsonSerializerOptions options)
@@ -36,7 +36,7 @@ internal sealed partial class ProblemJson : JsonSerializerContext
         if (options.TryGetTypeInfo(typeof(ProblemDetails), out _))
             return null;
 
-        var withOurs = new JsonSerializerOptions(options) { TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, Default) };
-        return (JsonTypeInfo<ProblemDetails>)withOurs.GetTypeInfo(typeof(ProblemDetails));
+        var combinedOptions = new JsonSerializerOptions(options) { TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, Default) };
+        return (JsonTypeInfo<ProblemDetails>)combinedOptions.GetTypeInfo(typeof(ProblemDetails));
     }
 }

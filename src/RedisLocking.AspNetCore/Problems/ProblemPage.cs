@@ -12,11 +12,11 @@ namespace RedisLocking.AspNetCore.Problems;
 internal static class ProblemPage
 {
     /// <summary>Returns whether the client prefers HTML to JSON. A client that accepts any type, as most programs do, receives JSON.</summary>
-    public static bool IsFor(HttpRequest request)
+    public static bool PrefersHtml(HttpRequest request)
     {
         var accepted = request.GetTypedHeaders().Accept;
-        var html = Quality(accepted, static type => type.MediaType.Equals("text/html", StringComparison.OrdinalIgnoreCase));
-        return html > 0 && html > Quality(accepted, static type =>
+        var html = GetQuality(accepted, static type => type.MediaType.Equals("text/html", StringComparison.OrdinalIgnoreCase));
+        return html > 0 && html > GetQuality(accepted, static type =>
             type.SubType.Equals("json", StringComparison.OrdinalIgnoreCase) || type.Suffix.Equals("json", StringComparison.OrdinalIgnoreCase));
     }
 
@@ -50,6 +50,6 @@ internal static class ProblemPage
         context.RequestServices.GetService<EndpointDataSource>()?.Endpoints.OfType<RouteEndpoint>()
             .Any(static endpoint => endpoint.RoutePattern.RawText?.Trim('/').ToUpperInvariant() is "NOT-FOUND" or "NOTFOUND") is true;
 
-    private static double Quality(IList<MediaTypeHeaderValue> accepted, Func<MediaTypeHeaderValue, bool> isMeant) =>
-        accepted.Where(isMeant).Select(type => type.Quality ?? 1).DefaultIfEmpty().Max();
+    private static double GetQuality(IList<MediaTypeHeaderValue> accepted, Func<MediaTypeHeaderValue, bool> predicate) =>
+        accepted.Where(predicate).Select(type => type.Quality ?? 1).DefaultIfEmpty().Max();
 }

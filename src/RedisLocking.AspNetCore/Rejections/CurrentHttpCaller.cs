@@ -6,13 +6,13 @@ using RedisLocking.Core.Attributes.Messages;
 namespace RedisLocking.AspNetCore.Rejections;
 
 /// <summary>Gives messages access to the HTTP request that sends them.</summary>
-internal sealed class CurrentHttpCaller(IHttpContextAccessor current, IOptions<LockingOptions> options) : HttpCaller
+internal sealed class CurrentHttpCaller(IHttpContextAccessor accessor, IOptions<LockingOptions> options) : HttpCaller
 {
-    protected override bool HasHungUp => current.HttpContext?.HasClientHungUp() is true;
+    protected override bool HasDisconnected => accessor.HttpContext?.HasClientDisconnected() is true;
 
-    public override Func<string?> ReaderOf(LockPlaceholder placeholder)
+    public override Func<string?> GetReader(LockPlaceholder placeholder)
     {
-        var read = CallerValue.ReaderOf(placeholder, options.Value);
-        return () => current.HttpContext is { } context ? read(context) : null;
+        var read = CallerValue.CreateReader(placeholder, options.Value);
+        return () => accessor.HttpContext is { } context ? read(context) : null;
     }
 }

@@ -21,8 +21,8 @@ internal sealed class LockExceptionHandler(LockRejections rejections, ILogger<Lo
             return false;
 
         if (rejection.Reason is LockRejectionReason.Unavailable)
-            logger.EndedUnavailable(exception);
-        await rejections.AnswerAsync(httpContext, rejection).ConfigureAwait(false);
+            logger.FailedUnavailable(exception);
+        await rejections.WriteAsync(httpContext, rejection).ConfigureAwait(false);
         return true;
     }
 

@@ -24,6 +24,6 @@ public static class LockProblemExtensions
 
         // In a unit test of middleware, the context might have no services.
         var options = context.RequestServices?.GetService<IOptions<LockingOptions>>()?.Value ?? new LockingOptions();
-        return Rejection.Of(exception, context, options) is { } rejection ? TypedResults.Problem(rejection.ToProblem()).ProblemDetails : null;
+        return Rejection.FromException(exception, context, options) is { } rejection ? TypedResults.Problem(rejection.ToProblem()).ProblemDetails : null;
     }
 }

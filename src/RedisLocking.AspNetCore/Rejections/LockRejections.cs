@@ -15,31 +15,31 @@ internal sealed class LockRejections(IOptions<LockingOptions> options)
     /// <param name="retryAfter">How long the client should wait before it retries.</param>
     /// <param name="showForm">A callback that displays the form again instead of the error page, or null.</param>
     public Task ConflictAsync(HttpContext context, TimeSpan retryAfter, Func<LockRejectedContext, Task>? showForm = null) =>
-        AnswerAsync(context, Rejection.Conflict(_options, retryAfter), showForm);
+        WriteAsync(context, Rejection.Conflict(_options, retryAfter), showForm);
 
-    public Task UnavailableAsync(HttpContext context, TimeSpan retryAfter) => AnswerAsync(context, Rejection.Unavailable(retryAfter));
+    public Task UnavailableAsync(HttpContext context, TimeSpan retryAfter) => WriteAsync(context, Rejection.Unavailable(retryAfter));
 
-    public Task InvalidAsync(HttpContext context, UnusableRequest unusable, LockRejectionReason reason = LockRejectionReason.InvalidRequest) =>
-        AnswerAsync(context, Rejection.Invalid(context, unusable, reason));
+    public Task InvalidAsync(HttpContext context, RequestError error, LockRejectionReason reason = LockRejectionReason.InvalidRequest) =>
+        WriteAsync(context, Rejection.Invalid(context, error, reason));
 
-    public Task KeyReusedAsync(HttpContext context) => AnswerAsync(context, new(
+    public Task KeyReusedAsync(HttpContext context) => WriteAsync(context, new(
         LockRejectionReason.KeyReused, StatusCodes.Status422UnprocessableEntity,
         "The Idempotency-Key was used for another request",
         "Send a new Idempotency-Key with each new request. Reuse a key only to retry the same request."));
 
-    public Task AnswerGoneAsync(HttpContext context) => AnswerAsync(context, new(
+    public Task ResponseGoneAsync(HttpContext context) => WriteAsync(context, new(
         LockRejectionReason.AnswerGone, StatusCodes.Status410Gone,
         "The response is no longer available",
         "The request with this Idempotency-Key was processed, but its response was not stored. It will not be processed again."));
 
-    public Task OutcomeUnknownAsync(HttpContext context) => AnswerAsync(context, new(
+    public Task OutcomeUnknownAsync(HttpContext context) => WriteAsync(context, new(
         LockRejectionReason.OutcomeUnknown, StatusCodes.Status410Gone, "The outcome is unknown",
         "The request with this Idempotency-Key was started, but has no stored response. It will not be processed again. "
         + "Check whether it had an effect before you send it with a new key."));
 
-    public Rejection? Find(Exception exception, HttpContext context) => Rejection.Of(exception, context, _options);
+    public Rejection? Find(Exception exception, HttpContext context) => Rejection.FromException(exception, context, _options);
 
-    public async Task AnswerAsync(HttpContext context, Rejection rejection, Func<LockRejectedContext, Task>? showForm = null)
+    public async Task WriteAsync(HttpContext context, Rejection rejection, Func<LockRejectedContext, Task>? showForm = null)
     {
         var response = context.Response;
         var problem = rejection.ToProblem();
@@ -48,21 +48,21 @@ internal sealed class LockRejections(IOptions<LockingOptions> options)
         if (rejection.RetryAfter is { } wait)
             response.Headers.RetryAfter = Math.Ceiling(wait.TotalSeconds).ToString(CultureInfo.InvariantCulture);
 
-        var refusal = new LockRejectedContext(context, reason, problem, rejection.RetryAfter);
+        var rejectedContext = new LockRejectedContext(context, reason, problem, rejection.RetryAfter);
         if (_options.OnRejected is { } onRejected)
         {
-            await onRejected(refusal, context.RequestAborted).ConfigureAwait(false);
+            await onRejected(rejectedContext, context.RequestAborted).ConfigureAwait(false);
             if (response.HasStarted)
                 return;
         }
 
-        if (showForm is not null && FormBody.IsForm(context.Request) && ProblemPage.IsFor(context.Request))
-            await showForm(refusal).ConfigureAwait(false);
+        if (showForm is not null && FormBody.IsForm(context.Request) && ProblemPage.PrefersHtml(context.Request))
+            await showForm(rejectedContext).ConfigureAwait(false);
         else
-            await ProblemAnswer.WriteAsync(context, problem, GrpcStatus(reason)).ConfigureAwait(false);
+            await ProblemResponse.WriteAsync(context, problem, GetGrpcStatus(reason)).ConfigureAwait(false);
     }
 
-    private static GrpcStatusCode GrpcStatus(LockRejectionReason reason) => reason switch
+    private static GrpcStatusCode GetGrpcStatus(LockRejectionReason reason) => reason switch
     {
         LockRejectionReason.Conflict => GrpcStatusCode.Aborted,
         LockRejectionReason.Unavailable => GrpcStatusCode.Unavailable,

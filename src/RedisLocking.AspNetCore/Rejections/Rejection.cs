@@ -8,7 +8,7 @@ namespace RedisLocking.AspNetCore.Rejections;
 internal sealed record Rejection(LockRejectionReason Reason, int StatusCode, string? Title, string Detail, TimeSpan? RetryAfter = null)
 {
     /// <summary>The <c>Retry-After</c> value that's used if no policy applies.</summary>
-    public static readonly TimeSpan UsualHint = new LockPolicy().RetryAfter;
+    public static readonly TimeSpan DefaultRetryAfter = new LockPolicy().RetryAfter;
 
     public static Rejection Conflict(LockingOptions options, TimeSpan retryAfter) => new(
         LockRejectionReason.Conflict, options.RejectionStatusCode,
@@ -18,19 +18,19 @@ internal sealed record Rejection(LockRejectionReason Reason, int StatusCode, str
         LockRejectionReason.Unavailable, StatusCodes.Status503ServiceUnavailable,
         "Locking is unavailable", "The request cannot be processed because its lock is unavailable. Try again in a moment.", retryAfter);
 
-    public static Rejection Invalid(HttpContext context, UnusableRequest unusable, LockRejectionReason reason = LockRejectionReason.InvalidRequest) =>
-        new(reason, unusable.StatusCode, Title: null, ProblemPage.IsFor(context.Request) ? unusable.WhyForPeople : unusable.Why);
+    public static Rejection Invalid(HttpContext context, RequestError error, LockRejectionReason reason = LockRejectionReason.InvalidRequest) =>
+        new(reason, error.StatusCode, Title: null, ProblemPage.PrefersHtml(context.Request) ? error.BrowserMessage : error.Message);
 
     /// <summary>Creates the rejection for a lock exception. Returns null for other exceptions, including those that indicate incorrect use of locks.</summary>
-    public static Rejection? Of(Exception exception, HttpContext context, LockingOptions options) => exception switch
+    public static Rejection? FromException(Exception exception, HttpContext context, LockingOptions options) => exception switch
     {
-        LockConflictException conflict => Conflict(options, conflict.RetryAfter ?? UsualHint),
+        LockConflictException conflict => Conflict(options, conflict.RetryAfter ?? DefaultRetryAfter),
 
         // A handler that detects a lost lease stops before its protected write, so the client can retry.
-        LockUnavailableException or LockLostException => Unavailable(UsualHint),
+        LockUnavailableException or LockLostException => Unavailable(DefaultRetryAfter),
 
         // Thrown for a message that the endpoint sent. The exception message includes the placeholder, but never the value.
-        LockTemplateValueException unusable => Invalid(context, UnusableRequest.Of(unusable)!),
+        LockTemplateValueException error => Invalid(context, RequestError.FromException(error)!),
         _ => null,
     };
 

@@ -12,31 +12,31 @@ internal sealed class AbortOnLoss : IAsyncDisposable
 {
     private readonly HttpContext _context;
     private readonly ILockLease _lease;
-    private readonly CancellationToken _ofServer;
-    private readonly CancellationTokenRegistration _abort;
-    private readonly CancellationTokenSource _aborted;
-    private Task _aborting = Task.CompletedTask;
+    private readonly CancellationToken _serverToken;
+    private readonly CancellationTokenRegistration _lostRegistration;
+    private readonly CancellationTokenSource _linkedSource;
+    private Task _abortTask = Task.CompletedTask;
 
     public AbortOnLoss(HttpContext context, ILockLease lease)
     {
         _context = context;
         _lease = lease;
-        _ofServer = context.RequestAborted;
+        _serverToken = context.RequestAborted;
 
         // Callbacks run in reverse order of registration. Link the token last, so that it's canceled before the server is called.
         var lost = lease.LostWithReplacements();
-        _abort = lost.UnsafeRegister(static abort => ((AbortOnLoss)abort!).BeginAbort(), this);
-        _aborted = CancellationTokenSource.CreateLinkedTokenSource(lost, _ofServer);
-        context.RequestAborted = _aborted.Token;
+        _lostRegistration = lost.UnsafeRegister(static abort => ((AbortOnLoss)abort!).StartAbort(), this);
+        _linkedSource = CancellationTokenSource.CreateLinkedTokenSource(lost, _serverToken);
+        context.RequestAborted = _linkedSource.Token;
     }
 
     public async ValueTask DisposeAsync()
     {
         // The server reuses the context, so a pending abort must complete before it can affect another request.
-        await _abort.DisposeAsync().ConfigureAwait(false);
-        await _aborting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _context.RequestAborted = _ofServer;
-        _aborted.Dispose();
+        await _lostRegistration.DisposeAsync().ConfigureAwait(false);
+        await _abortTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _context.RequestAborted = _serverToken;
+        _linkedSource.Dispose();
 
         // The endpoint might have detected the loss and returned before the request was aborted.
         if (_lease.LostWithReplacements().IsCancellationRequested)
@@ -44,5 +44,5 @@ internal sealed class AbortOnLoss : IAsyncDisposable
     }
 
     // The server logs the abort, and a slow logger must not block the threads that notify other requests of lost leases.
-    private void BeginAbort() => _aborting = Task.Run(_context.Abort, CancellationToken.None);
+    private void StartAbort() => _abortTask = Task.Run(_context.Abort, CancellationToken.None);
 }

@@ -8,8 +8,8 @@ namespace RedisLocking.AspNetCore.Requests;
 /// Wraps the lease of a request for dependency injection. Disposing it doesn't release the lock, because the container disposes the objects that it
 /// creates, and a handler can create a nested scope.
 /// </summary>
-/// <param name="current">Returns the lease, which can change after a controller is created and before its action runs.</param>
-internal class InjectedLease(Func<ILockLease?> current) : ILockLease, IDisposable
+/// <param name="getLease">Returns the lease, which can change after a controller is created and before its action runs.</param>
+internal class InjectedLease(Func<ILockLease?> getLease) : ILockLease, IDisposable
 {
     public LockName Name => Current.Name;
 
@@ -23,23 +23,23 @@ internal class InjectedLease(Func<ILockLease?> current) : ILockLease, IDisposabl
 
     public IReadOnlyList<ILockLease> Parts => [Current];
 
-    private ILockLease Current => current() ?? throw NoLease();
+    private ILockLease Current => getLease() ?? throw CreateNoLeaseException();
 
     /// <summary>Creates the object that's injected for an <see cref="ILockLease"/> parameter.</summary>
     /// <exception cref="InvalidOperationException">There is no lease to inject.</exception>
-    public static ILockLease Of(IServiceProvider services)
+    public static ILockLease Create(IServiceProvider services)
     {
         var lease = services.GetRequiredService<ILockLeaseAccessor>().Lease;
-        var request = LockedRequest.Of(services.GetService<IHttpContextAccessor>()?.HttpContext);
+        var request = LockedRequest.FromContext(services.GetService<IHttpContextAccessor>()?.HttpContext);
 
         // Injection must succeed without a lease if the lock is acquired after model binding, or if the handler validates a missing value.
-        var allowsMissingLease = request is { NeedsBinder: true } or { Lock.Names.Rules.RefusesNothing: true };
+        var allowsMissingLease = request is { NeedsBinder: true } or { Lock.Names.Rules.NeverRejects: true };
         if (lease is null && !allowsMissingLease)
-            throw NoLease();
+            throw CreateNoLeaseException();
 
-        Func<ILockLease?> current = request is not null && request.LeaseOfHandler == lease ? request.GetInjectedLease : () => lease;
-        var hasMode = lease is null ? request!.Lock.Policy.Mode != LockMode.Exclusive : lease is IReadWriteLease;
-        return hasMode ? new ReadWrite(current) : new InjectedLease(current);
+        Func<ILockLease?> getLease = request is not null && request.HandlerLease == lease ? request.GetInjectedLease : () => lease;
+        var isReadWrite = lease is null ? request!.Lock.Policy.Mode != LockMode.Exclusive : lease is IReadWriteLease;
+        return isReadWrite ? new ReadWrite(getLease) : new InjectedLease(getLease);
     }
 
     public void ThrowIfLost() => Current.ThrowIfLost();
@@ -56,12 +56,12 @@ internal class InjectedLease(Func<ILockLease?> current) : ILockLease, IDisposabl
         // The middleware releases the lease.
     }
 
-    private static InvalidOperationException NoLease() => new(
+    private static InvalidOperationException CreateNoLeaseException() => new(
         $"An {nameof(ILockLease)} was injected, but the request holds no lock. Add [Locked(\"order:{{id}}\")] or RequireLock to the endpoint. "
         + $"If the endpoint can run without a lock, for example with {nameof(WhenUnavailable)}.{nameof(WhenUnavailable.Proceed)} or for some HTTP methods, "
         + $"inject {nameof(ILockLeaseAccessor)} and check whether its {nameof(ILockLeaseAccessor.Lease)} is null.");
 
-    private sealed class ReadWrite(Func<ILockLease?> current) : InjectedLease(current), IReadWriteLease
+    private sealed class ReadWrite(Func<ILockLease?> getLease) : InjectedLease(getLease), IReadWriteLease
     {
         public LockMode Mode => ((IReadWriteLease)Current.Flatten()[0]).Mode;
 

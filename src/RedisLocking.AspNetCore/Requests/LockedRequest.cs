@@ -20,13 +20,13 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
     private readonly HttpContext _context;
     private readonly RequestValues _values;
     private readonly RequestLocker _locker;
-    private TimeSpan _wait;
+    private TimeSpan _remainingWait;
     private Stack<AbortOnLoss>? _aborts;
-    private HeldResponse? _response;
-    private long _grantedAt;
+    private DeferredResponse? _response;
+    private long _acquiredAt;
     private bool _isBound;
 
-    /// <exception cref="UnusableRequestException">The body is invalid, and model binding can't provide the lock name either.</exception>
+    /// <exception cref="InvalidRequestException">The body is invalid, and model binding can't provide the lock name either.</exception>
     /// <exception cref="LockTemplateValueException">A value is missing or invalid, and model binding can't provide it either.</exception>
     public LockedRequest(HttpContext context, EndpointLock endpointLock, RequestValues values, RequestLocker locker)
         : base(endpointLock.DisplayName, locker.Logger)
@@ -34,13 +34,13 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         _context = context;
         _values = values;
         _locker = locker;
-        _wait = endpointLock.Policy.Wait;
+        _remainingWait = endpointLock.Policy.Wait;
         Lock = endpointLock;
         Policy = endpointLock.Policy;
         IsFenced = endpointLock.IsFenced;
-        Transactions = locker.TransactionsOf(context);
+        Transactions = locker.FindTransactions(context);
         MayGetLease = endpointLock.Names.IsChecked;
-        Names = endpointLock.Names.Guess(values); // Null if model binding must first provide a value that is missing or invalid.
+        Names = endpointLock.Names.PredictNames(values); // Null if model binding must first provide a value that is missing or invalid.
     }
 
     public EndpointLock Lock { get; }
@@ -49,7 +49,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
     public bool NeedsBinder => Names is null && MayGetLease;
 
     /// <summary>Whether a value couldn't be read or must not be missing, and model binding hasn't provided it yet.</summary>
-    public bool IsWaitingForBinder => IsCheckPending && (Names is null || _values.Unreadable is not null);
+    public bool IsWaitingForBinder => IsCheckPending && (Names is null || _values.FirstReadFailure is not null);
 
     /// <summary>Whether the bound arguments must still be checked. The handler can't have run in that case.</summary>
     public bool IsCheckPending => !_isBound && MayGetLease;
@@ -57,63 +57,63 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
     /// <summary>Whether application code, such as a constructor, used the injected lease before model binding could provide the lock name.</summary>
     public bool WasLeaseUsedTooEarly { get; private set; }
 
-    public bool IsRefused { get; private set; }
+    public bool IsRejected { get; private set; }
 
     /// <summary>The model state of an action or a Razor Page. Null for other endpoints, and before model binding.</summary>
     public ModelStateDictionary? ModelState { get; private set; }
 
-    ILockLease? ILockLeaseFeature.Lease => LeaseOfHandler;
+    ILockLease? ILockLeaseFeature.Lease => HandlerLease;
 
-    public static LockedRequest? Of(HttpContext? context) => context?.Features.Get<ILockLeaseFeature>() as LockedRequest;
+    public static LockedRequest? FromContext(HttpContext? context) => context?.Features.Get<ILockLeaseFeature>() as LockedRequest;
 
     /// <summary>Checks the bound arguments before the handler runs, and acquires any missing lock. Returns null if the handler can run.</summary>
-    public static ValueTask<Refusal?> CheckAsync(HttpContext context, BoundArguments arguments) =>
-        Of(context) is { MayGetLease: true } request ? request.CheckAsync(arguments) : default;
+    public static ValueTask<RejectionResult?> CheckAsync(HttpContext context, BoundArguments arguments) =>
+        FromContext(context) is { MayGetLease: true } request ? request.CheckAsync(arguments) : default;
 
     /// <summary>Gets the lease behind an injected <see cref="ILockLease"/>, or null if the request holds no lock.</summary>
     public ILockLease? GetInjectedLease()
     {
-        if (LeaseOfHandler is null && IsWaitingForBinder)
+        if (HandlerLease is null && IsWaitingForBinder)
             WasLeaseUsedTooEarly = true;
-        return LeaseOfHandler;
+        return HandlerLease;
     }
 
     /// <summary>Rejects a request that failed before its arguments were checked. Returns null if the values of its locks aren't the cause.</summary>
-    public Refusal? RejectUnbound()
+    public RejectionResult? RejectUnbound()
     {
         try
         {
-            if (WasLeaseUsedTooEarly && _values.Unreadable is { } unreadable)
-                return Reject(UnusableRequest.Of(unreadable)!);
+            if (WasLeaseUsedTooEarly && _values.FirstReadFailure is { } unreadable)
+                return Reject(RequestError.FromException(unreadable)!);
 
-            Lock.Names.Name(_values);
+            Lock.Names.FormatNames(_values);
             return null;
         }
-        catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
+        catch (Exception failure) when (RequestError.FromException(failure) is { } error)
         {
-            return Reject(unusable);
+            return Reject(error);
         }
     }
 
     /// <summary>Applies the result of an acquire attempt. Returns the rejection, or null if the request can continue.</summary>
-    public Refusal? Note(RequestAttempt attempt)
+    public RejectionResult? ApplyAttempt(RequestAttempt attempt)
     {
         if (attempt.Lease is not { } lease)
-            return Stop(attempt.Refusal);
+            return StopAcquiring(attempt.Rejection);
 
-        if (_wait > TimeSpan.Zero)
-            _wait = attempt.Waited < _wait ? _wait - attempt.Waited : TimeSpan.Zero;
+        if (_remainingWait > TimeSpan.Zero)
+            _remainingWait = attempt.Waited < _remainingWait ? _remainingWait - attempt.Waited : TimeSpan.Zero;
         if (Lock.Policy.WhenLost == WhenLost.Abort)
             (_aborts ??= []).Push(new AbortOnLoss(_context, lease));
-        Hold(Names!, lease);
+        AddLease(Names!, lease);
         return null;
     }
 
     /// <summary>Runs the endpoint. The end of the response is deferred until the locks are released.</summary>
     public Task RunAsync(RequestDelegate next)
     {
-        _grantedAt = _locker.Time.GetTimestamp();
-        _response = HeldResponse.HoldEndOf(_context, _locker.Time);
+        _acquiredAt = _locker.Time.GetTimestamp();
+        _response = DeferredResponse.Attach(_context, _locker.Time);
         _context.Features.Set<ILockLeaseFeature>(this);
         return RunAsync(() => next(_context));
     }
@@ -124,67 +124,67 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         while (_aborts?.TryPop(out var abort) is true)
             await abort.DisposeAsync().ConfigureAwait(false);
 
-        var release = lease is null ? Task.CompletedTask : _locker.ReleaseAsync(lease, Lock.Tags, _grantedAt);
-        if (OpenRelease.Of(_context) is { } open)
-            open.Answered = release;
+        var release = lease is null ? Task.CompletedTask : _locker.ReleaseAsync(lease, Lock.Tags, _acquiredAt);
+        if (PendingRelease.Find(_context) is { } pendingRelease)
+            pendingRelease.Completion = release;
         else
             await release.ConfigureAwait(false);
 
         _context.Features.Set<ILockLeaseFeature>(null); // An error page that re-executes the pipeline doesn't hold the lock.
-        await _response.LetGoAsync().ConfigureAwait(false);
+        await _response.SendEndAsync().ConfigureAwait(false);
     }
 
-    private ValueTask<Refusal?> CheckAsync(BoundArguments arguments)
+    private ValueTask<RejectionResult?> CheckAsync(BoundArguments arguments)
     {
         _isBound = true;
         ModelState = arguments.ModelState;
         try
         {
-            var hasChanged = Lock.Names.Correct(_context, _values, arguments);
-            return hasChanged || NeedsBinder ? AcquireMissingLocksAsync(Lock.Names.Name(_values)) : default;
+            var hasChanged = Lock.Names.ApplyBoundValues(_context, _values, arguments);
+            return hasChanged || NeedsBinder ? AcquireMissingLocksAsync(Lock.Names.FormatNames(_values)) : default;
         }
-        catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
+        catch (Exception failure) when (RequestError.FromException(failure) is { } error)
         {
-            return new(Reject(unusable));
+            return new(Reject(error));
         }
     }
 
-    private async ValueTask<Refusal?> AcquireMissingLocksAsync(RequestNames names)
+    private async ValueTask<RejectionResult?> AcquireMissingLocksAsync(RequestNames names)
     {
-        var guessed = Names ?? new RequestNames(Lock.Names.Rules);
-        LockName[] missing = [.. names.Current.Except(guessed.All)];
-        names.Succeed(guessed);
+        var previousNames = Names ?? new RequestNames(Lock.Names.Rules);
+        LockName[] missing = [.. names.Current.Except(previousNames.All)];
+        names.IncludePrevious(previousNames);
         if (missing.Length == 0)
         {
-            Hold(names, added: null);
+            AddLease(names, added: null);
             return null;
         }
 
         // Requests wait for locks in name order. Waiting for a name that sorts before a held one could cause a deadlock.
-        var isInOrder = missing.All(name => guessed.All.All(held => NameOrder.Compare(held.Value, name.Value) < 0));
-        var attempt = await _locker.AcquireAsync(_context, Lock, missing, isInOrder ? _wait : TimeSpan.Zero).ConfigureAwait(false);
+        var isInOrder = missing.All(name => previousNames.All.All(held => NameOrder.Compare(held.Value, name.Value) < 0));
+        var attempt = await _locker.AcquireAsync(_context, Lock, missing, isInOrder ? _remainingWait : TimeSpan.Zero).ConfigureAwait(false);
         if (attempt.Lease is not { } lease)
-            return Stop(attempt.Refusal);
+            return StopAcquiring(attempt.Rejection);
 
         Names = names;
-        Note(attempt);
+        ApplyAttempt(attempt);
         await BeforeHandlerAsync(_context.RequestAborted).ConfigureAwait(false);
 
         // The transaction of a fenced endpoint begins before model binding, so it must be fenced by the new lease too.
-        if (IsFenced && TransactionOfFlow is { } transaction)
+        if (IsFenced && CurrentTransaction is { } transaction)
             await transaction.DependOnAsync(lease, Lock.Policy.CanGuard(), _context.RequestAborted).ConfigureAwait(false);
         return null;
     }
 
-    private Refusal? Reject(UnusableRequest unusable) => Stop(_locker.Invalid(Lock, unusable));
+    private RejectionResult? Reject(RequestError error) => StopAcquiring(_locker.RejectInvalid(Lock, error));
 
     // Prevents further acquisitions. The rejection is null if the lock store is unavailable and the policy is to proceed.
-    private Refusal? Stop(Refusal? refusal)
+    private RejectionResult? StopAcquiring(RejectionResult? rejection)
     {
         MayGetLease = false;
-        IsRefused = refusal is not null;
-        if (IsRefused)
-            PendingAnswer.Of(_context)?.Discard();
-        return refusal;
+        IsRejected = rejection is not null;
+        if (IsRejected)
+            PendingResponse.Find(_context)?.Discard();
+        return rejection;
     }
 }

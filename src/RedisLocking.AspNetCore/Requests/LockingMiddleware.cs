@@ -27,8 +27,8 @@ internal sealed class LockingMiddleware(
         if (locks.Find(endpoint) is not { } endpointLock)
             return next(context);
 
-        GuardedEndpoint.ThrowIfFenceIsOff(endpoint);
-        return endpointLock.IsTakenBy(context.Request.Method) ? RunLockedAsync(context, endpointLock) : RunWithoutLockAsync(context, endpointLock);
+        GuardedEndpoint.ThrowIfFenceIsBypassed(endpoint);
+        return endpointLock.AppliesTo(context.Request.Method) ? RunLockedAsync(context, endpointLock) : RunWithoutLockAsync(context, endpointLock);
     }
 
     /// <summary>
@@ -56,22 +56,22 @@ internal sealed class LockingMiddleware(
             var values = await endpointLock.Names.ReadAsync(context, _maxBodyBytes).ConfigureAwait(false);
             request = new LockedRequest(context, endpointLock, values, locker);
         }
-        catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
+        catch (Exception failure) when (RequestError.FromException(failure) is { } error)
         {
-            await locker.Invalid(endpointLock, unusable).ExecuteAsync(context).ConfigureAwait(false);
+            await locker.RejectInvalid(endpointLock, error).ExecuteAsync(context).ConfigureAwait(false);
             return;
         }
 
-        Refusal? rejection = null;
+        RejectionResult? rejection = null;
         if (request.Names is { All.Count: > 0 } initialNames)
         {
             // Acquire the locks for the raw request values now, so that later middleware and model binding run while they're held.
             var attempt = await locker.AcquireAsync(context, endpointLock, initialNames.All, endpointLock.Policy.Wait).ConfigureAwait(false);
-            rejection = request.Note(attempt);
+            rejection = request.ApplyAttempt(attempt);
         }
 
         var hasOrMayAcquireLease = request.Lease is not null || request.MayGetLease;
-        var defersToApplicationValidation = endpointLock.Names.Rules.RefusesNothing && request.Names is { All.Count: 0 };
+        var defersToApplicationValidation = endpointLock.Names.Rules.NeverRejects && request.Names is { All.Count: 0 };
         if (rejection is not null)
         {
             // If ShowConflictInForm is set, the callback renders the page without the lock to display the conflict in its form.
@@ -88,7 +88,7 @@ internal sealed class LockingMiddleware(
             await RunWithoutLockAsync(context, endpointLock).ConfigureAwait(false);
         }
 
-        if (request is { IsRefused: false, Names: { HasSkippedTemplate: true } names })
+        if (request is { IsRejected: false, Names: { HasSkippedTemplate: true } names })
             ReportSkippedTemplates(context.Response, request, names);
     }
 

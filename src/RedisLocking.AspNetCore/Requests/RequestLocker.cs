@@ -13,53 +13,53 @@ internal sealed class RequestLocker(
     LockRejections rejections, RequestMetrics metrics, ILogger<LockingMiddleware> logger, ILoggerFactory loggers,
     TimeProvider? time = null, IServiceProviderIsService? services = null)
 {
-    private static readonly Refusal HungUp =
+    private static readonly RejectionResult ClientDisconnected =
         new(static (context, _) => Task.FromResult(context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest));
 
     // Checked in advance, because accessing RequestServices would create a scope for an endpoint that doesn't need one.
-    private readonly bool _keepsLocks = services?.IsService(typeof(ApplicationTransactions)) ?? true;
+    private readonly bool _tracksTransactions = services?.IsService(typeof(ApplicationTransactions)) ?? true;
 
     public TimeProvider Time { get; } = time ?? TimeProvider.System;
 
     /// <summary>Gets the logger for events after the acquisition. Its category is stable, because applications can filter by it.</summary>
     public ILogger Logger { get; } = loggers.CreateLogger("RedisLocking.AspNetCore.Requests.LockedRun");
 
-    public ApplicationTransactions? TransactionsOf(HttpContext context) => _keepsLocks ? ApplicationTransactions.Of(context.RequestServices) : null;
+    public ApplicationTransactions? FindTransactions(HttpContext context) => _tracksTransactions ? ApplicationTransactions.From(context.RequestServices) : null;
 
     public async ValueTask<RequestAttempt> AcquireAsync(HttpContext context, EndpointLock endpointLock, IReadOnlyList<LockName> names, TimeSpan wait)
     {
         var tags = endpointLock.Tags;
         var policy = endpointLock.Policy;
-        var askedAt = metrics.Now();
+        var startedAt = metrics.GetTimestamp();
         try
         {
             var attempt = await endpointLock.TryAcquireAsync(names, wait, context.RequestAborted).ConfigureAwait(false);
             var lease = attempt.Lease;
-            metrics.Asked(tags, lease is null ? RequestResults.Conflict : RequestResults.Granted, askedAt);
-            return lease is null ? new(Refusal: Conflict(endpointLock)) : new(lease, Waited: metrics.Since(askedAt));
+            metrics.RecordAttempt(tags, lease is null ? RequestResults.Conflict : RequestResults.Granted, startedAt);
+            return lease is null ? new(Rejection: RejectConflict(endpointLock)) : new(lease, Waited: metrics.GetElapsedTime(startedAt));
         }
         catch (LockUnavailableException failure) when (policy.WhenUnavailable == WhenUnavailable.Proceed && !failure.IsOtherKind)
         {
-            metrics.Asked(tags, RequestResults.Proceeded, askedAt);
-            logger.Proceeds(tags.Route, tags.Policy, failure);
+            metrics.RecordAttempt(tags, RequestResults.Proceeded, startedAt);
+            logger.ProceedingWithoutLock(tags.Route, tags.Policy, failure);
             return default;
         }
         catch (LockUnavailableException failure)
         {
-            metrics.Asked(tags, RequestResults.Unavailable, askedAt);
-            logger.RefusedUnavailable(tags.Route, failure);
-            return new(Refusal: Unavailable(policy));
+            metrics.RecordAttempt(tags, RequestResults.Unavailable, startedAt);
+            logger.RejectedUnavailable(tags.Route, failure);
+            return new(Rejection: RejectUnavailable(policy));
         }
-        catch (OperationCanceledException) when (context.HasClientHungUp())
+        catch (OperationCanceledException) when (context.HasClientDisconnected())
         {
-            metrics.Asked(tags, RequestResults.Cancelled, askedAt);
-            logger.GivenUp(tags.Route);
-            return new(Refusal: HungUp);
+            metrics.RecordAttempt(tags, RequestResults.Cancelled, startedAt);
+            logger.WaitCanceled(tags.Route);
+            return new(Rejection: ClientDisconnected);
         }
     }
 
     /// <summary>Releases the lease, or only sends the release if it runs in the background. A failure is logged and doesn't affect the response.</summary>
-    public async Task ReleaseAsync(ILockLease lease, RequestTags tags, long grantedAt)
+    public async Task ReleaseAsync(ILockLease lease, RequestTags tags, long acquiredAt)
     {
         if (lease is IBackgroundReleasable { ReleasesInBackground: true })
         {
@@ -71,14 +71,14 @@ internal sealed class RequestLocker(
             await ReleaseAndLogAsync(lease, tags).ConfigureAwait(false);
         }
 
-        metrics.Released(tags, grantedAt);
+        metrics.RecordRelease(tags, acquiredAt);
     }
 
-    public Refusal Invalid(EndpointLock endpointLock, UnusableRequest unusable)
+    public RejectionResult RejectInvalid(EndpointLock endpointLock, RequestError error)
     {
         metrics.Count(endpointLock.Tags, RequestResults.Invalid);
-        logger.RefusedInvalid(endpointLock.Tags.Route, unusable.StatusCode, unusable.Why);
-        return new Refusal((context, _) => rejections.InvalidAsync(context, unusable));
+        logger.RejectedInvalid(endpointLock.Tags.Route, error.StatusCode, error.Message);
+        return new RejectionResult((context, _) => rejections.InvalidAsync(context, error));
     }
 
     // The provider's operation deadline limits how long the release can take.
@@ -88,7 +88,7 @@ internal sealed class RequestLocker(
         {
             var wasHeld = await lease.ReleaseAsync().ConfigureAwait(false);
             if (!wasHeld)
-                Logger.Lost(tags.Route);
+                Logger.LeaseLost(tags.Route);
         }
         catch (Exception failure)
         {
@@ -96,17 +96,17 @@ internal sealed class RequestLocker(
         }
     }
 
-    private Refusal Unavailable(LockPolicy policy) => new((context, _) => rejections.UnavailableAsync(context, policy.RetryAfter));
+    private RejectionResult RejectUnavailable(LockPolicy policy) => new((context, _) => rejections.UnavailableAsync(context, policy.RetryAfter));
 
-    private Refusal Conflict(EndpointLock endpointLock)
+    private RejectionResult RejectConflict(EndpointLock endpointLock)
     {
-        logger.Refused(endpointLock.Tags.Route);
+        logger.RejectedConflict(endpointLock.Tags.Route);
         var retryAfter = endpointLock.Policy.RetryAfter;
         var showsForm = endpointLock.Locked.ShowConflictInForm;
-        return new Refusal((context, page) =>
-            rejections.ConflictAsync(context, retryAfter, showsForm && page is not null ? refusal => RefusedForms.ShowAsync(refusal, page) : null));
+        return new RejectionResult((context, page) =>
+            rejections.ConflictAsync(context, retryAfter, showsForm && page is not null ? rejected => ConflictFormFilter.ShowAsync(rejected, page) : null));
     }
 }
 
 /// <summary>The result of an acquire attempt. It has neither a lease nor a rejection if the request proceeds because the store is unavailable.</summary>
-internal readonly record struct RequestAttempt(ILockLease? Lease = null, Refusal? Refusal = null, TimeSpan Waited = default);
+internal readonly record struct RequestAttempt(ILockLease? Lease = null, RejectionResult? Rejection = null, TimeSpan Waited = default);

@@ -25,8 +25,8 @@ internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActi
     private bool IsNeeded => !services.GetRequiredService<IOptions<MvcOptions>>().Value.EnableEndpointRouting;
 
     /// <summary>Creates the substitute endpoints of all actions for the startup checks.</summary>
-    public IEnumerable<Endpoint> Find() =>
-        services.GetService<IActionDescriptorCollectionProvider>() is { } actions && IsNeeded ? actions.ActionDescriptors.Items.Select(StandIn) : [];
+    public IEnumerable<Endpoint> CreateEndpoints() =>
+        services.GetService<IActionDescriptorCollectionProvider>() is { } actions && IsNeeded ? actions.ActionDescriptors.Items.Select(CreateSubstitute) : [];
 
     public void OnProvidersExecuting(ActionDescriptorProviderContext context)
     {
@@ -39,12 +39,12 @@ internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActi
             return;
 
         // UseLocking and UseIdempotency run before UseMvc selects an action, so the middleware is always added here.
-        var middleware = new MissingMiddleware(services, supplies: true);
-        foreach (var standIn in context.Results.Select(StandIn).Where(EndpointFinisher.NeedsMiddleware).Select(ActionArguments.Show))
-            standIn.AddFilter(new Filter(standIn, middleware), FilterScope.First);
+        var middleware = new EndpointPipeline(services, addsMiddleware: true);
+        foreach (var substitute in context.Results.Select(CreateSubstitute).Where(EndpointFinisher.NeedsMiddleware).Select(ActionArgumentsFilter.AddTo))
+            substitute.AddFilter(new Filter(substitute, middleware), FilterScope.First);
     }
 
-    private Endpoint StandIn(ActionDescriptor action) => new(RunActionAsync, new([.. action.EndpointMetadata, action, this]), action.DisplayName);
+    private Endpoint CreateSubstitute(ActionDescriptor action) => new(RunActionAsync, new([.. action.EndpointMetadata, action, this]), action.DisplayName);
 
     private static async Task RunActionAsync(HttpContext context)
     {
@@ -59,14 +59,14 @@ internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActi
         }
     }
 
-    private sealed class Filter(Endpoint standIn, MissingMiddleware middleware) : IAuthorizationFilter, IAsyncResourceFilter, IOrderedFilter
+    private sealed class Filter(Endpoint substitute, EndpointPipeline middleware) : IAuthorizationFilter, IAsyncResourceFilter, IOrderedFilter
     {
         // Created on the first request, because startup must not wait for an application-managed Redis client.
         private RequestDelegate? _guarded;
 
         public int Order => int.MinValue;
 
-        public void OnAuthorization(AuthorizationFilterContext context) => middleware.KeepForm(standIn, context.HttpContext.Request);
+        public void OnAuthorization(AuthorizationFilterContext context) => middleware.BufferIdempotentForm(substitute, context.HttpContext.Request);
 
         public Task OnResourceExecutionAsync(ResourceExecutingContext context, ResourceExecutionDelegate next)
         {
@@ -74,7 +74,7 @@ internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActi
                 return next();
 
             context.HttpContext.Features.Set(next);
-            _guarded ??= middleware.Guard(standIn).RequestDelegate!;
+            _guarded ??= middleware.Guard(substitute).RequestDelegate!;
             return _guarded(context.HttpContext);
         }
 

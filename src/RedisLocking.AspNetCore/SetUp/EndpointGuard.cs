@@ -9,7 +9,7 @@ namespace RedisLocking.AspNetCore.SetUp;
 /// Prevents an endpoint from running without its middleware. During routing, each endpoint with an attribute is replaced by a copy that first checks
 /// whether the middleware has run. Routing doesn't call this policy for other routes.
 /// </summary>
-internal sealed class EndpointGuard(MissingMiddleware missing, EndpointFinisher finisher) : MatcherPolicy, IEndpointSelectorPolicy
+internal sealed class EndpointGuard(EndpointPipeline pipeline, EndpointFinisher finisher) : MatcherPolicy, IEndpointSelectorPolicy
 {
     private readonly ConditionalWeakTable<Endpoint, Endpoint> _guarded = [];
     private readonly ConditionalWeakTable<Endpoint, object?> _mapped = [];
@@ -36,8 +36,8 @@ internal sealed class EndpointGuard(MissingMiddleware missing, EndpointFinisher 
 
             var guarded = _guarded.GetOrAdd(endpoint, static (endpoint, guard) => guard.Replace(endpoint), this);
             candidates.ReplaceEndpoint(index, guarded, candidate.Values);
-            if (missing.Supplies)
-                missing.KeepForm(guarded, httpContext.Request);
+            if (pipeline.AddsMiddleware)
+                pipeline.BufferIdempotentForm(guarded, httpContext.Request);
         }
 
         return Task.CompletedTask;
@@ -50,6 +50,6 @@ internal sealed class EndpointGuard(MissingMiddleware missing, EndpointFinisher 
             return endpoint;
 
         var isOriginal = _mapped.TryGetValue(mapped, out _);
-        return missing.Guard(finisher.ShowArguments(endpoint, isOriginal));
+        return pipeline.Guard(finisher.AddArgumentCheck(endpoint, isOriginal));
     }
 }

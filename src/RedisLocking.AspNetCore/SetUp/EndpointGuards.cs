@@ -15,13 +15,13 @@ internal static class EndpointGuards
 {
     public static void Add(IServiceCollection services)
     {
-        if (services.Any(service => service.ServiceType == typeof(MissingMiddleware)))
+        if (services.Any(service => service.ServiceType == typeof(EndpointPipeline)))
             return;
 
-        services.AddSingleton(static provider => new MissingMiddleware(provider, supplies: false));
+        services.AddSingleton(static provider => new EndpointPipeline(provider, addsMiddleware: false));
         services.AddSingleton(static provider => new RazorPages(provider.GetService<PageLoader>()));
         services.AddSingleton<ApplicationEndpoints>();
-        services.AddSingleton<RouteChoices>();
+        services.AddSingleton<RouteSelectionRegistry>();
         services.AddSingleton<EndpointFinisher>();
         services.AddSingleton<IActionDescriptorProvider, ActionsWithoutEndpoints>();
         services.AddSingleton<MatcherPolicy, EndpointGuard>();

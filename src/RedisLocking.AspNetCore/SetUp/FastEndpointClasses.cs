@@ -12,23 +12,23 @@ namespace RedisLocking.AspNetCore.SetUp;
 /// </summary>
 internal static class FastEndpointClasses
 {
-    public static IEnumerable<AttributeWithoutReader> FindUnread(Endpoint endpoint)
+    public static IEnumerable<AttributeWithoutReader> FindIgnoredAttributes(Endpoint endpoint)
     {
-        if (FastEndpoint.Of(endpoint)?.Class is not { } type)
+        if (FastEndpoint.Find(endpoint)?.Class is not { } type)
             yield break;
 
-        if (IsDropped<LockedAttribute>(type, endpoint, static (one, other) => one.Templates.SequenceEqual(other.Templates, StringComparer.Ordinal)))
-            yield return Dropped(type, AttributeWithoutReader.Locked);
-        if (IsDropped<IdempotentAttribute>(type, endpoint, static (one, other) => one.Policy == other.Policy))
-            yield return Dropped(type, AttributeWithoutReader.Idempotent);
+        if (IsIgnored<LockedAttribute>(type, endpoint, static (first, second) => first.Templates.SequenceEqual(second.Templates, StringComparer.Ordinal)))
+            yield return CreateError(type, AttributeWithoutReader.Locked);
+        if (IsIgnored<IdempotentAttribute>(type, endpoint, static (first, second) => first.Policy == second.Policy))
+            yield return CreateError(type, AttributeWithoutReader.Idempotent);
         if (type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Except(endpoint.Metadata.GetOrderedMetadata<IFencedWork>()).Any())
-            yield return Dropped(type, AttributeWithoutReader.Fenced);
+            yield return CreateError(type, AttributeWithoutReader.Fenced);
     }
 
     /// <summary>Returns an error message if the endpoint's lock overrides a different lock on its request class, otherwise null.</summary>
-    public static string? FindOverruled(Endpoint endpoint)
+    public static string? FindOverriddenLock(Endpoint endpoint)
     {
-        if (FastEndpoint.Of(endpoint) is not { LockOfRequest: { } requestLock } fastEndpoint || EffectiveLock.Of(endpoint.Metadata) is not { } endpointLock)
+        if (FastEndpoint.Find(endpoint) is not { RequestClassLock: { } requestLock } fastEndpoint || EffectiveLock.Find(endpoint.Metadata) is not { } endpointLock)
             return null;
         if (endpointLock.Templates.SequenceEqual(requestLock.Templates, StringComparer.Ordinal))
             return null;
@@ -38,12 +38,12 @@ internal static class FastEndpointClasses
     }
 
     // Compare the attributes, because the endpoint might have a different one of the same type, for example from its group.
-    private static bool IsDropped<TAttribute>(Type type, Endpoint endpoint, Func<TAttribute, TAttribute, bool> areSame)
+    private static bool IsIgnored<TAttribute>(Type type, Endpoint endpoint, Func<TAttribute, TAttribute, bool> areSame)
         where TAttribute : Attribute =>
         type.GetCustomAttribute<TAttribute>(inherit: true) is { } declared
         && !endpoint.Metadata.GetOrderedMetadata<TAttribute>().Any(applied => areSame(declared, applied));
 
-    private static AttributeWithoutReader Dropped(Type type, string name) => new(
+    private static AttributeWithoutReader CreateError(Type type, string name) => new(
         AttributePlaces.Endpoints,
         name,
         $"The endpoint {type.FullName} is [{name}], but FastEndpoints does not add the attribute to the endpoint's metadata. "

@@ -31,7 +31,7 @@ internal sealed class LockedServiceMethods(IServiceCollection registrations)
     {
         MethodInfo handler => [handler],
         ControllerActionDescriptor action => [action.MethodInfo],
-        _ when GrpcMethods.IsMetadata(metadata) => GrpcMethods.MembersOf(metadata).OfType<MethodInfo>(),
+        _ when GrpcMethods.IsMetadata(metadata) => GrpcMethods.GetMembers(metadata).OfType<MethodInfo>(),
         _ => [],
     };
 

@@ -44,7 +44,7 @@ public static class LockingEndpointConventionBuilderExtensions
         ArgumentNullException.ThrowIfNull(locked);
         builder.Add(endpoint => endpoint.Metadata.Add(locked));
         builder.Add(MinimalApiFilter.AddTo);
-        UnregisteredConvention.Guard(builder, AttributeWithoutReader.Locked, EffectiveLock.Of);
+        UnregisteredConvention.Guard(builder, AttributeWithoutReader.Locked, EffectiveLock.Find);
         return builder;
     }
 
@@ -53,7 +53,7 @@ public static class LockingEndpointConventionBuilderExtensions
         where TBuilder : IEndpointConventionBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Add(static endpoint => endpoint.Metadata.Add(EffectiveAttribute<LockedAttribute, DisableLockingAttribute>.OffByConvention));
+        builder.Add(static endpoint => endpoint.Metadata.Add(EffectiveAttribute<LockedAttribute, DisableLockingAttribute>.DisabledByConvention));
         return builder;
     }
 }

@@ -28,10 +28,10 @@ public static class RouteChoiceEndpointConventionBuilderExtensions
             throw new ArgumentException("ForRoute requires at least one route, such as \"/register\".", nameof(routes));
 
         // In a chain of ForRoute calls, each call selects from all endpoints of the original builder.
-        var all = (builder as ChosenRoutes)?.All ?? builder;
-        var chosen = new ChosenRoutes(all, routes.Select(static route => RoutePatternFactory.Parse(route)));
-        all.WithMetadata(chosen);
-        (all as IEndpointRouteBuilder)?.ServiceProvider.GetService<RouteChoices>()?.AddOfGroup(chosen);
-        return chosen;
+        var innerBuilder = (builder as RouteSelection)?.InnerBuilder ?? builder;
+        var selection = new RouteSelection(innerBuilder, routes.Select(static route => RoutePatternFactory.Parse(route)));
+        innerBuilder.WithMetadata(selection);
+        (innerBuilder as IEndpointRouteBuilder)?.ServiceProvider.GetService<RouteSelectionRegistry>()?.AddGroupSelection(selection);
+        return selection;
     }
 }

@@ -20,9 +20,9 @@ namespace RedisLocking.AspNetCore.SetUp;
 internal sealed class SetUpCheck(
     IServiceProvider services,
     ApplicationEndpoints application,
-    MissingMiddleware missing,
+    EndpointPipeline endpointPipeline,
     EndpointFinisher finisher,
-    RouteChoices choices,
+    RouteSelectionRegistry selections,
     ILogger<SetUpCheck> logger) : IStartupFilter
 {
     // The two factories add no middleware. The pipeline is built from last to first, so they run before and after the routing middleware
@@ -36,7 +36,7 @@ internal sealed class SetUpCheck(
         });
 
         if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(ApplicationTransactions)) is true)
-            app.Use(UnsavedChanges.Around);
+            app.Use(UnsavedChanges.Wrap);
         next(app);
 
         app.Use(pipeline =>
@@ -50,83 +50,83 @@ internal sealed class SetUpCheck(
     private void Check()
     {
         var mapped = application.All.ConvertAll(services.GetRequiredService<RazorPages>().Load);
-        ThrowIfWrong(mapped, missing.Supplies);
+        ThrowIfInvalid(mapped, endpointPipeline.AddsMiddleware);
 
         var locks = services.GetService<EndpointCheck>();
-        if (locks is { IsMiddlewareAdded: true } && !missing.Supplies)
-            locks.ThrowIfWrong(mapped);
-        if (locks is not null && (locks.IsMiddlewareAdded || missing.Supplies))
+        if (locks is { IsMiddlewareAdded: true } && !endpointPipeline.AddsMiddleware)
+            locks.ThrowIfInvalid(mapped);
+        if (locks is not null && (locks.IsMiddlewareAdded || endpointPipeline.AddsMiddleware))
             locks.Watch(application.GetSources());
 
-        choices.Learn(mapped);
+        selections.RecordHandlers(mapped);
         var completed = mapped.ConvertAll(finisher.AddAttributes);
-        ThrowIfAny(choices.FindMistakes(completed));
+        ThrowIfAny(selections.FindErrors(completed));
 
-        var asMapped = mapped.ToHashSet();
+        var originals = mapped.ToHashSet();
         List<Endpoint> finished = [];
-        foreach (var endpoint in completed.Concat(new ActionsWithoutEndpoints(services).Find()))
+        foreach (var endpoint in completed.Concat(new ActionsWithoutEndpoints(services).CreateEndpoints()))
         {
-            var shown = EndpointFinisher.NeedsMiddleware(endpoint) ? finisher.ShowArguments(endpoint) : endpoint;
+            var prepared = EndpointFinisher.NeedsMiddleware(endpoint) ? finisher.AddArgumentCheck(endpoint) : endpoint;
 
             // The mapped endpoints were validated above.
-            var isValid = asMapped.Contains(endpoint) || IsRight(shown);
-            if (isValid && EndpointFinisher.NeedsMiddleware(shown))
-                finished.Add(shown);
+            var isValid = originals.Contains(endpoint) || TryValidate(prepared);
+            if (isValid && EndpointFinisher.NeedsMiddleware(prepared))
+                finished.Add(prepared);
         }
 
         InteractivePages.Check(services, finished);
-        var overruled = mapped.Select(FastEndpointClasses.FindOverruled).OfType<string>();
-        if (RecommendedSetUp.IsIn(services))
-            ThrowIfAny(overruled);
+        var overriddenLocks = mapped.Select(FastEndpointClasses.FindOverriddenLock).OfType<string>();
+        if (RecommendedSetUp.IsRegistered(services))
+            ThrowIfAny(overriddenLocks);
         var serviceMethods = services.GetService<LockedServiceMethods>()?.FindErrors(mapped) ?? [];
-        foreach (var mistake in RouteChoices.FindSharedMethods(completed).Concat(overruled).Concat(serviceMethods))
-            logger.Unprotected(mistake);
+        foreach (var error in RouteSelectionRegistry.FindSharedMethods(completed).Concat(overriddenLocks).Concat(serviceMethods))
+            logger.Unprotected(error);
         services.GetService<ValueCheck>()?.Run(finished);
     }
 
-    private static void ThrowIfAny(IEnumerable<string> mistakes)
+    private static void ThrowIfAny(IEnumerable<string> errors)
     {
-        if (mistakes.ToList() is [_, ..] found)
+        if (errors.ToList() is [_, ..] found)
             throw new InvalidOperationException(string.Join(Environment.NewLine, found));
     }
 
-    private bool IsRight(Endpoint endpoint)
+    private bool TryValidate(Endpoint endpoint)
     {
         try
         {
-            ThrowIfWrong([endpoint], checksSettings: true);
+            ThrowIfInvalid([endpoint], checksSettings: true);
             return true;
         }
-        catch (InvalidOperationException mistake) when (!RecommendedSetUp.IsIn(services))
+        catch (InvalidOperationException error) when (!RecommendedSetUp.IsRegistered(services))
         {
-            logger.Unprotected(mistake.Message);
+            logger.Unprotected(error.Message);
             return false;
         }
     }
 
     /// <param name="endpoints">The endpoints to validate.</param>
     /// <param name="checksSettings">False to skip the lock and idempotency settings, which are then validated only if their middleware is added.</param>
-    private void ThrowIfWrong(List<Endpoint> endpoints, bool checksSettings)
+    private void ThrowIfInvalid(List<Endpoint> endpoints, bool checksSettings)
     {
-        var unregistered = endpoints.SelectMany(missing.FindUnregistered);
-        var ignored = endpoints.SelectMany(FastEndpointClasses.FindUnread);
-        AttributeWithoutReader.Refuse(services, unregistered.Concat(ignored));
+        var unregistered = endpoints.SelectMany(endpointPipeline.FindUnregistered);
+        var ignored = endpoints.SelectMany(FastEndpointClasses.FindIgnoredAttributes);
+        AttributeWithoutReader.ThrowIfUnhandled(services, unregistered.Concat(ignored));
         if (checksSettings && services.GetService<EndpointCheck>() is { } locks)
         {
             // Skipped for a provider that waits for an application-managed client. That provider is registered and has an idempotency store.
             ProviderCreation.IfReady(services, () => MissingProvider.Require(services));
-            locks.ThrowIfWrong(endpoints);
+            locks.ThrowIfInvalid(endpoints);
             services.GetService<IdempotentEndpoints>()?.Check(endpoints);
 
             // A quorum provider has no idempotency store, and [Locked] alone doesn't require one.
-            if (endpoints.Find(endpoint => IdempotentEndpoints.Effective(endpoint.Metadata) is not null) is { } idempotent)
+            if (endpoints.Find(endpoint => IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is not null) is { } idempotent)
             {
                 ProviderCreation.IfReady(services, () => _ = services.GetService<IAnswerStore>() ?? throw new InvalidOperationException(
                     $"The endpoint '{idempotent}' is [Idempotent], which needs an {nameof(IAnswerStore)}. Register one, or call builder.AddRedisLocks()."));
             }
         }
 
-        var fenced = endpoints.Where(FencedEndpoints.Includes).Select(endpoint => services.GetRequiredService<FencedEndpoints>().FindMistake(endpoint));
-        ThrowIfAny(endpoints.SelectMany(FencedEndpoints.FindHandlerMistakes).Concat(fenced.OfType<string>()));
+        var fenced = endpoints.Where(FencedEndpoints.Includes).Select(endpoint => services.GetRequiredService<FencedEndpoints>().Validate(endpoint));
+        ThrowIfAny(endpoints.SelectMany(FencedEndpoints.ValidatePageHandlers).Concat(fenced.OfType<string>()));
     }
 }

@@ -15,9 +15,9 @@ namespace RedisLocking.AspNetCore.SetUp;
 /// <remarks>Each log entry lists multiple endpoints, because a locked group can have hundreds.</remarks>
 internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> logger, IdempotentEndpoints? keys = null)
 {
-    public void Run(IEnumerable<Endpoint> finished)
+    public void Run(IEnumerable<Endpoint> endpoints)
     {
-        var templates = finished.SelectMany(TemplatesOf).ToList();
+        var templates = endpoints.SelectMany(GetTemplates).ToList();
 
         // Skip the target of a fallback, which is a second endpoint for the same action.
         var values = (from template in templates
@@ -25,61 +25,61 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
                       from value in template.Reader.Values
                       select (template.Endpoint, template.IsKey, Value: value)).ToList();
 
-        if (values.FindAll(static one => one.Value.IsNotInModel) is [_, ..] unknown)
+        if (values.FindAll(static item => item.Value.IsNotInModel) is [_, ..] unknown)
             logger.NotInModel(Describe(unknown));
 
         // Model binding doesn't matter for a key, which a client resends unchanged, or for a claim, cookie, or computed value.
-        var unseen = values.Where(static one => one is { IsKey: false, Value: { IsChecked: false, IsNotInModel: false } }
-            && !HttpCaller.Fills(one.Value.Placeholder));
-        foreach (var alike in unseen.GroupBy(static one => (one.Value.HasUnknownType, Advice: AdviceFor(one.Endpoint))))
+        var uncheckedValues = values.Where(static item => item is { IsKey: false, Value: { IsChecked: false, IsNotInModel: false } }
+            && !HttpCaller.ProvidesValue(item.Value.Placeholder));
+        foreach (var similar in uncheckedValues.GroupBy(static item => (item.Value.HasUnknownType, Advice: GetAdvice(item.Endpoint))))
         {
-            if (alike.Key.HasUnknownType)
-                logger.UnknownTypes(Describe(alike), alike.Key.Advice);
-            else if (alike.Where(static one => !one.Value.IsUnboundHeader).ToList() is [_, ..] changeable)
-                logger.Unchecked(Describe(changeable), alike.Key.Advice);
+            if (similar.Key.HasUnknownType)
+                logger.UnknownTypes(Describe(similar), similar.Key.Advice);
+            else if (similar.Where(static item => !item.Value.IsUnboundHeader).ToList() is [_, ..] changeable)
+                logger.Unchecked(Describe(changeable), similar.Key.Advice);
         }
 
-        var ofBodies = templates.Where(static one => one is { Endpoint: RouteEndpoint, Reader: { ReadsForm: true } or { ReadsJson: true } });
-        foreach (var route in ofBodies.Where(static one => ChosenRoutes.Include(one.Endpoint)).GroupBy(RouteOf, StringComparer.OrdinalIgnoreCase))
+        var bodyTemplates = templates.Where(static item => item is { Endpoint: RouteEndpoint, Reader: { ReadsForm: true } or { ReadsJson: true } });
+        foreach (var route in bodyTemplates.Where(static item => RouteSelection.IsSelected(item.Endpoint)).GroupBy(GetRoute, StringComparer.OrdinalIgnoreCase))
         {
-            if (!route.Any(TakesBody))
+            if (!route.Any(AcceptsBody))
                 logger.OnlyShowsForm(route.Key);
         }
     }
 
-    private static string RouteOf(Template template) => ChosenRoutes.TextOf(((RouteEndpoint)template.Endpoint).RoutePattern);
+    private static string GetRoute(Template template) => RouteSelection.FormatRoute(((RouteEndpoint)template.Endpoint).RoutePattern);
 
     private static string Describe(IEnumerable<(Endpoint Endpoint, bool IsKey, RequestValue Value)> values) =>
-        string.Join(", ", values.Select(static one => $"{one.Value.Placeholder} of {EndpointNames.GetRoute(one.Endpoint)}").Distinct(StringComparer.Ordinal));
+        string.Join(", ", values.Select(static item => $"{item.Value.Placeholder} of {EndpointNames.GetRoute(item.Endpoint)}").Distinct(StringComparer.Ordinal));
 
     // An action without an HTTP method attribute serves all methods. A key is often a hidden field that no model has, so any parameter suffices.
-    private static bool TakesBody(Template template) => template.Endpoint.Metadata switch
+    private static bool AcceptsBody(Template template) => template.Endpoint.Metadata switch
     {
-        var all when all.GetMetadata<CompiledPageActionDescriptor>() is { } page =>
-            page.HandlerMethods.Any(static one => IdempotentEndpoint.Includes(one.HttpMethod)),
-        var all when all.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is [_, ..] methods => methods.Any(IdempotentEndpoint.Includes),
-        var all when all.GetMetadata<ControllerActionDescriptor>() is { } action =>
+        var metadata when metadata.GetMetadata<CompiledPageActionDescriptor>() is { } page =>
+            page.HandlerMethods.Any(static item => IdempotentEndpoint.IsUnsafeMethod(item.HttpMethod)),
+        var metadata when metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is [_, ..] methods => methods.Any(IdempotentEndpoint.IsUnsafeMethod),
+        var metadata when metadata.GetMetadata<ControllerActionDescriptor>() is { } action =>
             template.IsKey ? action.Parameters.Count > 0 : template.Reader.Values.Any(IsHandlerInput),
         _ => true,
     };
 
-    private static bool IsHandlerInput(RequestValue value) => value.IsChecked && !HttpCaller.Fills(value.Placeholder);
+    private static bool IsHandlerInput(RequestValue value) => value.IsChecked && !HttpCaller.ProvidesValue(value.Placeholder);
 
-    private static string AdviceFor(Endpoint endpoint)
+    private static string GetAdvice(Endpoint endpoint)
     {
         if (endpoint.IsBlazorPage())
             return "Acquire the lock in the handler of the Blazor page, or lock a message that it sends";
         if (endpoint.IsHubOrGrpc())
             return "Acquire the lock in the method, or lock a message that it sends";
-        if (FastEndpoint.Of(endpoint) is null)
+        if (FastEndpoint.Find(endpoint) is null)
             return "Add the value to the handler's parameters or model, with a type that overrides ToString, or lock a message that the handler sends";
 
-        return endpoint.Metadata.GetMetadata<ShowsArguments>() is null
+        return endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is null
             ? "Lock a command that the handler sends"
             : "Add a property for the value to the request class, or lock a command that the handler sends";
     }
 
-    private List<Template> TemplatesOf(Endpoint endpoint)
+    private List<Template> GetTemplates(Endpoint endpoint)
     {
         try
         {
@@ -96,5 +96,5 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         }
     }
 
-    private sealed record Template(Endpoint Endpoint, NameReader Reader, bool IsKey);
+    private sealed record Template(Endpoint Endpoint, LockNameReader Reader, bool IsKey);
 }

@@ -15,15 +15,15 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
     /// Returns an error for each Razor Pages handler method that has the attribute. It has no effect there, because ASP.NET Core selects the handler method
     /// after all middleware has run.
     /// </summary>
-    public static IEnumerable<string> FindHandlerMistakes(Endpoint endpoint) =>
-        RazorPages.HandlersWith(endpoint, typeof(IFencedWork))
+    public static IEnumerable<string> ValidatePageHandlers(Endpoint endpoint) =>
+        RazorPages.DescribeHandlersWith(endpoint, typeof(IFencedWork))
             .Select(static handler => $"{handler} cannot be [Fenced] individually. Put the attribute on the page model.");
 
     /// <summary>Returns a delegate that runs the endpoint in its transaction, or one that throws if the endpoint is misconfigured.</summary>
-    public RequestDelegate Around(Endpoint endpoint, RequestDelegate run)
+    public RequestDelegate Wrap(Endpoint endpoint, RequestDelegate run)
     {
-        if (FindMistake(endpoint) is { } mistake)
-            return _ => throw new InvalidOperationException(mistake);
+        if (Validate(endpoint) is { } error)
+            return _ => throw new InvalidOperationException(error);
 
         var fenced = new FencedEndpoint(
             endpoint.Metadata.GetRequiredMetadata<IFencedWork>(), locks.Find(endpoint), EndpointNames.GetMethodsAndRoute(endpoint), run);
@@ -31,12 +31,12 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
     }
 
     /// <summary>Returns the configuration error of a fenced endpoint, or null if it's valid.</summary>
-    public string? FindMistake(Endpoint endpoint)
+    public string? Validate(Endpoint endpoint)
     {
         try
         {
             var idempotent = idempotency?.Find(endpoint);
-            if (FindRuleBroken(endpoint, locks.Find(endpoint)?.Policy, idempotent?.Policy) is { } rule)
+            if (FindViolatedRule(endpoint, locks.Find(endpoint)?.Policy, idempotent?.Policy) is { } rule)
                 return $"The endpoint '{endpoint.DisplayName}' cannot have its transaction: {rule}.";
 
             var work = endpoint.Metadata.GetRequiredMetadata<IFencedWork>();
@@ -52,12 +52,12 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
     }
 
     // An endpoint that disables the lock of its group needs no lock itself. The requests that it sends can still guard its transaction.
-    private static string? FindRuleBroken(Endpoint endpoint, LockPolicy? locked, IdempotencyPolicy? idempotent) => endpoint switch
+    private static string? FindViolatedRule(Endpoint endpoint, LockPolicy? locked, IdempotencyPolicy? idempotent) => endpoint switch
     {
         _ when endpoint.IsHubOrGrpc() =>
             "it is [Fenced], but the status of a SignalR hub or a gRPC method does not indicate whether to commit; send a fenced request from it",
         _ when endpoint.Metadata.GetOrderedMetadata<IFencedWork>().Distinct().Count() > 1 => FencingRules.TwoDatabases,
-        _ when !endpoint.Metadata.Any(static one => one is LockedAttribute or IdempotentAttribute) =>
+        _ when !endpoint.Metadata.Any(static item => item is LockedAttribute or IdempotentAttribute) =>
             "it is [Fenced], but nothing could guard its transaction; add [Locked] or [Idempotent]",
         _ when locked?.WhenUnavailable == WhenUnavailable.Proceed || idempotent?.WhenUnavailable == WhenUnavailable.Proceed => FencingRules.Proceeds,
         _ when locked?.CanGuard() is false && idempotent is null => FencingRules.ManyHolders,

@@ -14,7 +14,7 @@ namespace RedisLocking.AspNetCore.Transactions;
 internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRequests> logger)
 {
     // Twice the size of the largest response that can be stored.
-    private const int MaxAnswerMiB = 32;
+    private const int MaxResponseMiB = 32;
 
     public Task RunAsync(HttpContext context, FencedEndpoint endpoint)
     {
@@ -23,12 +23,12 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         // The request's lease includes the legacy lock names, so it also guards against instances of previous versions.
         var lease = (feature as RunningRequest)?.Lease ?? feature?.Lease;
         var mayBeLocked = lease is not null || feature is RunningRequest { MayGetLease: true };
-        return mayBeLocked || (IdempotentEndpoint.Includes(context.Request.Method) && !IdempotentEndpoint.IsErrorPage(context))
-            ? RunFencedAsync(context, endpoint, lease, PendingAnswer.Of(context))
+        return mayBeLocked || (IdempotentEndpoint.IsUnsafeMethod(context.Request.Method) && !IdempotentEndpoint.IsErrorPage(context))
+            ? RunFencedAsync(context, endpoint, lease, PendingResponse.Find(context))
             : endpoint.Run(context);
     }
 
-    private async Task RunFencedAsync(HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingAnswer? pending)
+    private async Task RunFencedAsync(HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingResponse? pending)
     {
         if (pending is not null && !await pending.BeginTransactionAsync().ConfigureAwait(false))
             return;
@@ -36,37 +36,37 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         // If the request has a lease, the locking middleware has already entered a RunningRequest for it.
         var request = lease is null ? new RunningRequest(endpoint.Route, logger) { IsFenced = true } : null;
         using var abort = new AbortWatch(context);
-        KeptAnswer answer;
+        StoredResponse response;
         try
         {
-            answer = await (request?.RunAsync(RunAndCommitAsync) ?? RunAndCommitAsync()).ConfigureAwait(false);
+            response = await (request?.RunAsync(RunAndCommitAsync) ?? RunAndCommitAsync()).ConfigureAwait(false);
         }
         catch (LockException failure) when (failure is LockLostException or LockUnavailableException)
         {
             logger.TransactionFailed(endpoint.Route, failure);
             context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
             if (pending is not null)
-                pending.HoldBack(failure as LockUnavailableException); // The idempotency middleware responds, and stores nothing.
+                pending.Suppress(failure as LockUnavailableException); // The idempotency middleware responds, and stores nothing.
             else
-                await rejections.UnavailableAsync(context, endpoint.Lock?.Policy.RetryAfter ?? Rejection.UsualHint).ConfigureAwait(false);
+                await rejections.UnavailableAsync(context, endpoint.Lock?.Policy.RetryAfter ?? Rejection.DefaultRetryAfter).ConfigureAwait(false);
             return;
         }
-        catch (OperationCanceledException) when (pending is null && (abort.IsAborted || context.HasClientHungUp()))
+        catch (OperationCanceledException) when (pending is null && (abort.IsAborted || context.HasClientDisconnected()))
         {
             context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
             return;
         }
 
-        await KeptAnswer.SendBodyAsync(context, answer.Body!.Value).ConfigureAwait(false);
+        await StoredResponse.SendBodyAsync(context, response.Body!.Value).ConfigureAwait(false);
 
-        Task<KeptAnswer> RunAndCommitAsync() => CaptureAsync(context, endpoint, lease, pending, abort);
+        Task<StoredResponse> RunAndCommitAsync() => CaptureAsync(context, endpoint, lease, pending, abort);
     }
 
-    private static async Task<KeptAnswer> CaptureAsync(
-        HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingAnswer? pending, AbortWatch abort)
+    private static async Task<StoredResponse> CaptureAsync(
+        HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingResponse? pending, AbortWatch abort)
     {
         if (context.WebSockets.IsWebSocketRequest)
-            RefuseStream();
+            RejectStream();
 
         // If a lock guards the transaction, the idempotency key's lease needs no fence row, because storing the response checks that lease's token.
         var (guard, other) = lease is not null && endpoint.Lock!.Policy.CanGuard() ? (lease, pending?.Lease) : (pending?.Lease, lease);
@@ -74,57 +74,57 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
 
         // The status code determines whether to commit. A filter that swallows an exception must therefore not be able to set a success status on a partial
         // response.
-        var captured = CapturedResponse.Begin(context, MaxAnswerMiB * 1024 * 1024, RefuseStream, fixesHead: true);
+        var captured = CapturedResponse.Begin(context, MaxResponseMiB * 1024 * 1024, RejectStream, freezesOnStart: true);
         try
         {
-            return await run.RunAsync(guard, other, AnswerAndCommitAsync, context.RequestAborted).ConfigureAwait(false);
+            return await run.RunAsync(guard, other, RespondAndCommitAsync, context.RequestAborted).ConfigureAwait(false);
         }
         catch
         {
-            captured.Undo();
+            captured.ResetStatusAndHeaders();
             throw;
         }
         finally
         {
-            captured.Leave();
+            captured.RestoreFeatures();
         }
 
-        async Task<KeptAnswer> AnswerAndCommitAsync()
+        async Task<StoredResponse> RespondAndCommitAsync()
         {
             if (pending is not null)
                 await run.MarkAsync(pending.OutcomeUnknown, context.RequestAborted).ConfigureAwait(false);
             await endpoint.Run(context).ConfigureAwait(false);
-            var answer = await captured.EndAsync().ConfigureAwait(false);
+            var response = await captured.EndAsync().ConfigureAwait(false);
 
             // A client disconnect doesn't roll back a handler that has succeeded. It also never cancels the cancellation token of an idempotent request.
             var stop = pending is not null || context.HasTimedOut() ? context.RequestAborted : CancellationToken.None;
             if (abort.IsAborted || stop.IsCancellationRequested)
                 throw new OperationCanceledException(stop);
-            ThrowIfCutOff(context, answer);
-            if (!answer.IsSuccess)
-                return answer;
+            ThrowIfCutOff(context, response);
+            if (!response.IsSuccess)
+                return response;
 
-            if (HandlerFailure.HasHappened(context))
+            if (HandlerFailure.HasOccurred(context))
             {
                 pending?.Discard();
-                return answer;
+                return response;
             }
 
-            await run.CommitAsync(pending?.ForTransaction(answer), stop).ConfigureAwait(false);
+            await run.CommitAsync(pending?.ForTransaction(response), stop).ConfigureAwait(false);
             pending?.OnCommitted();
-            return answer;
+            return response;
         }
 
-        void RefuseStream() => throw new InvalidOperationException(
+        void RejectStream() => throw new InvalidOperationException(
             $"The endpoint '{endpoint.Route}' is [Fenced], so its response is buffered until the commit. "
-            + $"The response cannot be a stream, or larger than {MaxAnswerMiB} MiB. Send it from another endpoint.");
+            + $"The response cannot be a stream, or larger than {MaxResponseMiB} MiB. Send it from another endpoint.");
     }
 
     // Many results return normally when they are canceled. A result that enumerates lazily might have done only part of the work by then.
-    private static void ThrowIfCutOff(HttpContext context, KeptAnswer answer)
+    private static void ThrowIfCutOff(HttpContext context, StoredResponse response)
     {
-        var hasHungUp = context.RequestAborted.IsCancellationRequested;
-        if (HttpMethods.IsHead(context.Request.Method) || !CutOffAnswers.IsCutOff(answer, context.Response.ContentLength, hasHungUp, hasHungUp))
+        var isRequestAborted = context.RequestAborted.IsCancellationRequested;
+        if (HttpMethods.IsHead(context.Request.Method) || !TruncationDetector.IsTruncated(response, context.Response.ContentLength, isRequestAborted, isRequestAborted))
             return;
 
         context.RequestAborted.ThrowIfCancellationRequested();

@@ -13,7 +13,7 @@ internal sealed class HandlerFailure : IAsyncActionFilter, IAsyncPageFilter, IEx
 
     public int Order => int.MaxValue;
 
-    public static bool HasHappened(HttpContext context) => context.Items.Remove(Filter);
+    public static bool HasOccurred(HttpContext context) => context.Items.Remove(Filter);
 
     // This method isn't async, because an async method discards the AsyncLocal values that the action sets for its result.
     public Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next) => RecordOutcomeAsync(context.HttpContext, next());
@@ -21,17 +21,17 @@ internal sealed class HandlerFailure : IAsyncActionFilter, IAsyncPageFilter, IEx
     public Task OnPageHandlerSelectionAsync(PageHandlerSelectedContext context) => Task.CompletedTask;
 
     public async Task OnPageHandlerExecutionAsync(PageHandlerExecutingContext context, PageHandlerExecutionDelegate next) =>
-        Note(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
+        Record(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
 
-    public void OnException(ExceptionContext context) => Note(context.HttpContext, context.Exception);
+    public void OnException(ExceptionContext context) => Record(context.HttpContext, context.Exception);
 
     private static async Task RecordOutcomeAsync(HttpContext context, Task<ActionExecutedContext> action)
     {
         var executed = await action.ConfigureAwait(false);
-        Note(context, executed.Exception);
+        Record(context, executed.Exception);
     }
 
-    private static void Note(HttpContext context, Exception? failure)
+    private static void Record(HttpContext context, Exception? failure)
     {
         if (failure is not null)
             context.Items[Filter] = failure;

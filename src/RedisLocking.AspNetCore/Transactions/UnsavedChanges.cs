@@ -10,7 +10,7 @@ namespace RedisLocking.AspNetCore.Transactions;
 /// </summary>
 internal static class UnsavedChanges
 {
-    public static RequestDelegate Around(RequestDelegate next) => async context =>
+    public static RequestDelegate Wrap(RequestDelegate next) => async context =>
     {
         try
         {
@@ -19,7 +19,7 @@ internal static class UnsavedChanges
         finally
         {
             // Read the feature directly, because HttpContext.RequestServices would create a scope for a request that has none.
-            if (ApplicationTransactions.Of(context.Features.Get<IServiceProvidersFeature>()?.RequestServices) is { } transactions)
+            if (ApplicationTransactions.From(context.Features.Get<IServiceProvidersFeature>()?.RequestServices) is { } transactions)
                 await transactions.ReleaseUnsavedAsync().ConfigureAwait(false);
         }
     };

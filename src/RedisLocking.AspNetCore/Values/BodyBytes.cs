@@ -5,16 +5,16 @@ namespace RedisLocking.AspNetCore.Values;
 /// <summary>Reads a request body up to a size limit, and leaves it readable for the handler.</summary>
 internal static class BodyBytes
 {
-    private const int FirstBuffer = 1024;
+    private const int DefaultInitialBufferSize = 1024;
 
     // Limits the initial allocation, because a client can declare a large Content-Length without sending the body.
-    private const int LargestFirstBuffer = 1024 * 1024;
+    private const int MaxInitialBufferSize = 1024 * 1024;
 
-    /// <exception cref="UnusableRequestException">The body is larger than the limit.</exception>
+    /// <exception cref="InvalidRequestException">The body is larger than the limit.</exception>
     public static async ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, int maxBytes, CancellationToken cancellationToken)
     {
         if (request.ContentLength > maxBytes)
-            throw TooLarge(maxBytes);
+            throw CreateTooLargeException(maxBytes);
 
         var body = request.Body;
         var start = body.CanSeek ? body.Position : 0;
@@ -35,13 +35,13 @@ internal static class BodyBytes
     private static async ValueTask<ArraySegment<byte>> ReadAsync(Stream body, int maxBytes, long? length, CancellationToken cancellationToken)
     {
         // Allocate one extra byte, so that the end of the stream is detected without growing the buffer.
-        var buffer = new byte[(int)Math.Min(length ?? FirstBuffer, Math.Min(maxBytes, LargestFirstBuffer)) + 1];
+        var buffer = new byte[(int)Math.Min(length ?? DefaultInitialBufferSize, Math.Min(maxBytes, MaxInitialBufferSize)) + 1];
         var filled = 0;
         while (await body.ReadAsync(buffer.AsMemory(filled), cancellationToken).ConfigureAwait(false) is var read and > 0)
         {
             filled += read;
             if (filled > maxBytes)
-                throw TooLarge(maxBytes);
+                throw CreateTooLargeException(maxBytes);
             if (filled == buffer.Length)
             {
                 // A decompressed body can be longer than its Content-Length.
@@ -53,6 +53,6 @@ internal static class BodyBytes
         return new ArraySegment<byte>(buffer, 0, filled);
     }
 
-    public static UnusableRequestException TooLarge(int maxBytes) =>
+    public static InvalidRequestException CreateTooLargeException(int maxBytes) =>
         new(StatusCodes.Status413PayloadTooLarge, $"The body must not be larger than {maxBytes} bytes.");
 }

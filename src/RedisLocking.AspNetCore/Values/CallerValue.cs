@@ -12,7 +12,7 @@ internal static class CallerValue
 {
 #pragma warning disable CS8524 // Without a default arm, the compiler reports a new source that is missing here.
     /// <exception cref="FormatException">The placeholder refers to a function that isn't registered.</exception>
-    public static Func<HttpContext, string?> ReaderOf(LockPlaceholder placeholder, LockingOptions options) => PlaceholderSources.Find(placeholder.Source) switch
+    public static Func<HttpContext, string?> CreateReader(LockPlaceholder placeholder, LockingOptions options) => PlaceholderSources.Find(placeholder.Source) switch
     {
         PlaceholderSource.Claim => context => ReadClaim(context.User, placeholder),
         PlaceholderSource.Cookie => context => context.Request.Cookies[placeholder.Path],
@@ -26,14 +26,14 @@ internal static class CallerValue
 
     private static string? ReadClaim(ClaimsPrincipal user, LockPlaceholder placeholder)
     {
-        var values = Claims(user, placeholder.Path);
+        var values = GetClaimValues(user, placeholder.Path);
 
         // JWT handlers map the 'sub' claim to NameIdentifier by default.
         if (values.Length == 0 && placeholder.Path is "sub")
-            values = Claims(user, ClaimTypes.NameIdentifier);
+            values = GetClaimValues(user, ClaimTypes.NameIdentifier);
         return values.Length <= 1 ? values.FirstOrDefault() : throw new LockTemplateValueException(placeholder, "occurs more than once");
     }
 
     // Equal claims are treated as one, because a JWT can contain the same value under both claim types.
-    private static string[] Claims(ClaimsPrincipal user, string type) => [.. user.FindAll(type).Select(claim => claim.Value).Distinct(StringComparer.Ordinal)];
+    private static string[] GetClaimValues(ClaimsPrincipal user, string type) => [.. user.FindAll(type).Select(claim => claim.Value).Distinct(StringComparer.Ordinal)];
 }

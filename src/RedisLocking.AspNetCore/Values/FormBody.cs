@@ -18,7 +18,7 @@ internal static class FormBody
     /// <summary>
     /// Reads a form that no placeholder requires. Returns null for a multipart upload, which the handler might stream, and for an invalid form.
     /// </summary>
-    public static async ValueTask<IFormCollection?> ReadIfHarmlessAsync(HttpContext context)
+    public static async ValueTask<IFormCollection?> TryReadUrlEncodedAsync(HttpContext context)
     {
         if (IsMultipart(context.Request))
             return null;
@@ -27,21 +27,21 @@ internal static class FormBody
         {
             return await ReadAsync(context).ConfigureAwait(false);
         }
-        catch (UnusableRequestException)
+        catch (InvalidRequestException)
         {
             return null;
         }
     }
 
-    /// <exception cref="UnusableRequestException">The body isn't a valid form, or antiforgery validation has failed.</exception>
+    /// <exception cref="InvalidRequestException">The body isn't a valid form, or antiforgery validation has failed.</exception>
     public static async ValueTask<IFormCollection> ReadAsync(HttpContext context)
     {
         // After antiforgery validation fails, reading the form throws an exception that looks like an application error.
         if (context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false })
-            throw new UnusableRequestException(StatusCodes.Status400BadRequest, "The form's anti-forgery token is not valid.");
+            throw new InvalidRequestException(StatusCodes.Status400BadRequest, "The form's anti-forgery token is not valid.");
 
         if (!context.Request.HasFormContentType)
-            throw new UnusableRequestException(StatusCodes.Status415UnsupportedMediaType, "The body must be a form, with a matching Content-Type header.");
+            throw new InvalidRequestException(StatusCodes.Status415UnsupportedMediaType, "The body must be a form, with a matching Content-Type header.");
 
         try
         {
@@ -49,9 +49,9 @@ internal static class FormBody
                 await ReadAsync(context.Request, context.RequestAborted).ConfigureAwait(false);
             return context.Request.Form;
         }
-        catch (Exception broken) when (broken is InvalidDataException or (IOException and not BadHttpRequestException))
+        catch (Exception failure) when (failure is InvalidDataException or (IOException and not BadHttpRequestException))
         {
-            throw new UnusableRequestException(StatusCodes.Status400BadRequest, "The body is not a valid form, or exceeds the form limits.");
+            throw new InvalidRequestException(StatusCodes.Status400BadRequest, "The body is not a valid form, or exceeds the form limits.");
         }
     }
 
@@ -70,15 +70,15 @@ internal static class FormBody
 
         // Read the form from a non-seekable stream. Otherwise its files would share the position of the body, and a handler couldn't read two of them
         // concurrently.
-        var once = PipeReader.Create(body, new StreamPipeReaderOptions(leaveOpen: true)).AsStream(leaveOpen: false);
+        var forwardOnly = PipeReader.Create(body, new StreamPipeReaderOptions(leaveOpen: true)).AsStream(leaveOpen: false);
         try
         {
-            request.Body = once;
+            request.Body = forwardOnly;
             await request.ReadFormAsync(cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            await once.DisposeAsync().ConfigureAwait(false);
+            await forwardOnly.DisposeAsync().ConfigureAwait(false);
             body.Position = start;
             request.Body = body;
         }

@@ -9,13 +9,13 @@ namespace RedisLocking.AspNetCore.Values;
 /// <summary>Reads the bytes of a JSON body, and leaves the body readable for the handler.</summary>
 internal static class JsonBody
 {
-    /// <exception cref="UnusableRequestException">The content type is not JSON in UTF-8, or the body is too large or can't be read.</exception>
+    /// <exception cref="InvalidRequestException">The content type is not JSON in UTF-8, or the body is too large or can't be read.</exception>
     public static async ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, int maxBytes, CancellationToken cancellationToken)
     {
         if (!IsJsonInUtf8(request))
-            throw new UnusableRequestException(StatusCodes.Status415UnsupportedMediaType, "The body must be UTF-8 JSON, with a matching Content-Type header.");
+            throw new InvalidRequestException(StatusCodes.Status415UnsupportedMediaType, "The body must be UTF-8 JSON, with a matching Content-Type header.");
         if (request.ContentLength > maxBytes)
-            throw BodyBytes.TooLarge(maxBytes);
+            throw BodyBytes.CreateTooLargeException(maxBytes);
 
         try
         {
@@ -26,7 +26,7 @@ internal static class JsonBody
         catch (IOException failure) when (failure is not BadHttpRequestException)
         {
             // Model binding also treats a reset connection as a bad request.
-            throw new UnusableRequestException(StatusCodes.Status400BadRequest, "The body cannot be read.");
+            throw new InvalidRequestException(StatusCodes.Status400BadRequest, "The body cannot be read.");
         }
     }
 
@@ -46,7 +46,7 @@ internal static class JsonBody
         if (result.Buffer.Length > maxBytes)
         {
             reader.AdvanceTo(result.Buffer.Start);
-            throw BodyBytes.TooLarge(maxBytes);
+            throw BodyBytes.CreateTooLargeException(maxBytes);
         }
 
         var bytes = result.Buffer.ToArray();

@@ -30,9 +30,9 @@ internal sealed class JsonValue
     }
 
     /// <summary>Reads the scalar at the placeholder's path. Returns null if it's missing or null.</summary>
-    /// <exception cref="UnusableRequestException">The body is not JSON.</exception>
+    /// <exception cref="InvalidRequestException">The body is not JSON.</exception>
     /// <exception cref="LockTemplateValueException">The value is an array or an object.</exception>
-    public SentText? Read(ReadOnlySpan<byte> body)
+    public RawValue? Read(ReadOnlySpan<byte> body)
     {
         if (body.StartsWith(Encoding.UTF8.Preamble))
             body = body[Encoding.UTF8.Preamble.Length..];
@@ -49,14 +49,14 @@ internal sealed class JsonValue
 
             return Find(root);
         }
-        catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException)
         {
             // The reader throws InvalidOperationException for invalid UTF-8 and for an unpaired surrogate.
-            throw new UnusableRequestException(StatusCodes.Status400BadRequest, "The body is not valid JSON.");
+            throw new InvalidRequestException(StatusCodes.Status400BadRequest, "The body is not valid JSON.");
         }
     }
 
-    private SentText? Find(Utf8JsonReader reader)
+    private RawValue? Find(Utf8JsonReader reader)
     {
         for (var step = 0; step < _names.Length; step++)
         {
@@ -70,8 +70,8 @@ internal sealed class JsonValue
 
         return reader.TokenType switch
         {
-            JsonTokenType.String => new SentText(reader.GetString()!, CultureInfo.InvariantCulture),
-            JsonTokenType.Number => Literal(Canonical(ref reader)),
+            JsonTokenType.String => new RawValue(reader.GetString()!, CultureInfo.InvariantCulture),
+            JsonTokenType.Number => Literal(FormatNumber(ref reader)),
             JsonTokenType.True => Literal("true"),
             JsonTokenType.False => Literal("false"),
             JsonTokenType.Null => null,
@@ -86,9 +86,9 @@ internal sealed class JsonValue
         var isFound = false;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
-            var isNamed = IsNamed(ref reader, step);
+            var isMatch = HasName(ref reader, step);
             reader.Read();
-            if (isNamed)
+            if (isMatch)
             {
                 last = reader;
                 isFound = true;
@@ -101,13 +101,13 @@ internal sealed class JsonValue
         return isFound;
     }
 
-    private bool IsNamed(ref Utf8JsonReader reader, int step) =>
+    private bool HasName(ref Utf8JsonReader reader, int step) =>
         reader.ValueTextEquals(_names[step]) || (_ignoresCase && string.Equals(reader.GetString(), _names[step], StringComparison.OrdinalIgnoreCase));
 
-    private static SentText Literal(string text) => new(text, CultureInfo.InvariantCulture, IsJsonLiteral: true);
+    private static RawValue Literal(string text) => new(text, CultureInfo.InvariantCulture, IsJsonLiteral: true);
 
     // A handler receives the same number for 5, 5.0, and 5e0, so they must produce the same lock name.
-    private static string Canonical(ref Utf8JsonReader reader)
+    private static string FormatNumber(ref Utf8JsonReader reader)
     {
         if (reader.TryGetDecimal(out var exact))
             return (exact == 0 ? 0 : exact).ToString("G29", CultureInfo.InvariantCulture);

@@ -9,24 +9,24 @@ namespace RedisLocking.AspNetCore.Values;
 
 /// <summary>Reads the value of one placeholder from a request.</summary>
 /// <param name="placeholder">The placeholder.</param>
-/// <param name="ofHandler">Describes how the handler receives the value.</param>
-internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue ofHandler)
+/// <param name="handlerValue">Describes how the handler receives the value.</param>
+internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue handlerValue)
 {
     public LockPlaceholder Placeholder => placeholder;
 
     /// <summary>Whether the value is read again after model binding, and compared with the initial value.</summary>
-    public virtual bool IsChecked => ofHandler.Bound.Length > 0;
+    public virtual bool IsChecked => handlerValue.Bound.Length > 0;
 
     /// <summary>
     /// Whether equal values with different spellings might acquire different locks. A modifier that changes the text implies that the value is a
     /// string.
     /// </summary>
-    public bool HasUnknownType => !IsChecked && ofHandler.Binding is null && placeholder.Modifiers.All(static modifier => modifier is "hash");
+    public bool HasUnknownType => !IsChecked && handlerValue.Binding is null && placeholder.Modifiers.All(static modifier => modifier is "hash");
 
-    public bool IsNotInModel => ofHandler.Binding == Binding.NotInModel;
+    public bool IsNotInModel => handlerValue.Binding == Binding.NotInModel;
 
     /// <summary>Whether this is a header that only the lock reads, such as a tenant's host name. Model binding can't change such a value.</summary>
-    public bool IsUnboundHeader => placeholder.Source is "header" && !IsChecked && ofHandler.Binding is null;
+    public bool IsUnboundHeader => placeholder.Source is "header" && !IsChecked && handlerValue.Binding is null;
 
     /// <summary>Whether the value is part of the form or of the JSON body.</summary>
     public bool IsInBody => placeholder.Source is "form" or "body";
@@ -36,7 +36,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
 
     /// <summary>Creates the reader for a placeholder.</summary>
     /// <exception cref="FormatException">The source is unknown, or the route does not have the parameter.</exception>
-    public static RequestValue Of(LockTemplate template, LockPlaceholder placeholder, EndpointBindings bindings)
+    public static RequestValue Create(LockTemplate template, LockPlaceholder placeholder, EndpointBindings bindings)
     {
         var (route, path) = (bindings.Route, placeholder.Path);
         var isInRoute = bindings.IsInRoute(path);
@@ -44,30 +44,30 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
         {
             if (bindings.LockedClass is { } request)
                 return new FromProperty(placeholder, request);
-            return isInRoute ? In("route", "query") : In("query");
+            return isInRoute ? FromSources("route", "query") : FromSources("query");
         }
 
 #pragma warning disable CS8524 // Without a default arm, the compiler reports a new source that is missing here.
         return PlaceholderSources.Find(placeholder.Source) switch
         {
-            PlaceholderSource.Route when !isInRoute => throw Mistake($"but the route '{route?.RawText}' has no parameter of that name"),
-            PlaceholderSource.Route or PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form => In(placeholder.Source),
+            PlaceholderSource.Route when !isInRoute => throw CreateError($"but the route '{route?.RawText}' has no parameter of that name"),
+            PlaceholderSource.Route or PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form => FromSources(placeholder.Source),
             PlaceholderSource.Cookie or PlaceholderSource.Claim or PlaceholderSource.Value =>
-                new FromCaller(placeholder, CallerValue.ReaderOf(placeholder, bindings.Locking), bindings.IsCheckedAfterMvcFilters),
-            PlaceholderSource.Body when path.Split('.').Contains("") => throw Mistake("whose path has an empty step. Write it as {body:user.email}"),
+                new FromCaller(placeholder, CallerValue.CreateReader(placeholder, bindings.Locking), bindings.IsCheckedAfterMvcFilters),
+            PlaceholderSource.Body when path.Split('.').Contains("") => throw CreateError("whose path has an empty step. Write it as {body:user.email}"),
             PlaceholderSource.Body => new FromBody(placeholder, bindings.FindInBody(path), new JsonValue(placeholder, bindings.Json)),
             null when route?.GetParameter(placeholder.Source) is not null =>
-                throw Mistake($"but placeholders don't have route constraints. Write {{{placeholder.Source}}}"),
-            null => throw Mistake(
+                throw CreateError($"but placeholders don't have route constraints. Write {{{placeholder.Source}}}"),
+            null => throw CreateError(
                 $"whose source '{placeholder.Source}' is unknown; the sources are {PlaceholderSources.FormatNames()}; "
                 + "without a source, the route is searched first, then the query"),
         };
 #pragma warning restore CS8524
 
-        FromKeys In(params string[] sources) =>
-            new(placeholder, [.. sources.Select(source => new ValuePlace(source, path))], bindings.Find(path, sources), bindings.IsMvc);
+        FromKeys FromSources(params string[] sources) =>
+            new(placeholder, [.. sources.Select(source => new ValueLocation(source, path))], bindings.Find(path, sources), bindings.IsMvc);
 
-        FormatException Mistake(string what) => new($"The lock template '{template}' has the placeholder {placeholder}, {what}.");
+        FormatException CreateError(string problem) => new($"The lock template '{template}' has the placeholder {placeholder}, {problem}.");
     }
 
     public abstract PlaceholderValue Read(HttpContext context, RequestBody body);
@@ -79,10 +79,10 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
     public virtual StringValues ReadBound(HttpContext context, BoundArguments arguments, bool mayBeSent)
     {
         var hasParameter = false;
-        foreach (var input in ofHandler.Bound)
+        foreach (var input in handlerValue.Bound)
         {
             // If the selected handler has a parameter with the name, a model property with that name is an unrelated value.
-            if (!input.IsAmong(arguments) || (hasParameter && !input.IsParameter))
+            if (!input.AppliesTo(arguments) || (hasParameter && !input.IsParameter))
                 continue;
 
             var texts = input.GetTexts(arguments, mayBeSent);
@@ -94,36 +94,36 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
         return StringValues.Empty;
     }
 
-    private string TextOf(SentText sent) => string.IsNullOrWhiteSpace(sent.Text) ? sent.Text : ofHandler.Binding?.TextOf(sent) ?? sent.Text;
+    private string GetText(RawValue sent) => string.IsNullOrWhiteSpace(sent.Text) ? sent.Text : handlerValue.Binding?.GetText(sent) ?? sent.Text;
 
     // If a key has multiple values, only model binding can determine which one the handler receives.
-    private string Single(StringValues values) =>
+    private string GetSingle(StringValues values) =>
         values.Count <= 1 ? values.ToString() : throw new LockTemplateValueException(placeholder, "occurs more than once");
 
     /// <summary>A route, query, header, or form value. If model binding prefers a value from another location, both values are locked.</summary>
-    private sealed class FromKeys(LockPlaceholder placeholder, ValuePlace[] named, HandlerValue bound, bool isMvc) : RequestValue(placeholder, bound)
+    private sealed class FromKeys(LockPlaceholder placeholder, ValueLocation[] placeholderLocations, HandlerValue bound, bool isMvc) : RequestValue(placeholder, bound)
     {
-        private readonly ValuePlace[] _ofBinder = bound.Places;
+        private readonly ValueLocation[] _binderLocations = bound.Locations;
 
-        public override bool MayComeFromForm => Array.Exists(_ofBinder, static place => place.Source is "form");
+        public override bool MayComeFromForm => Array.Exists(_binderLocations, static place => place.Source is "form");
 
         public override PlaceholderValue Read(HttpContext context, RequestBody body)
         {
-            var (place, values) = First(named, context.Request, body.Form);
+            var (place, values) = FindFirst(placeholderLocations, context.Request, body.Form);
 
             // A selected checkbox also sends the value of its hidden field.
-            var sent = isMvc && values is ["true", "false"] ? "true" : Single(values);
-            var (preferred, found) = First(_ofBinder, context.Request, body.Form);
+            var sent = isMvc && values is ["true", "false"] ? "true" : GetSingle(values);
+            var (preferred, found) = FindFirst(_binderLocations, context.Request, body.Form);
             if ((preferred ?? place) is not { } location)
                 return default;
 
-            var culture = isMvc ? location.CultureInMvc(body.Form) : CultureInfo.InvariantCulture;
-            var taken = found is [{ } first, ..] ? first : sent;
-            var text = TextOf(new SentText(taken, culture));
-            return new PlaceholderValue(string.IsNullOrWhiteSpace(text) ? sent : text, sent, IsOtherValue: taken != sent);
+            var culture = isMvc ? location.GetMvcCulture(body.Form) : CultureInfo.InvariantCulture;
+            var preferredText = found is [{ } first, ..] ? first : sent;
+            var text = GetText(new RawValue(preferredText, culture));
+            return new PlaceholderValue(string.IsNullOrWhiteSpace(text) ? sent : text, sent, IsOtherValue: preferredText != sent);
         }
 
-        private static (ValuePlace? Place, StringValues Values) First(ValuePlace[] places, HttpRequest request, IFormCollection? form)
+        private static (ValueLocation? Place, StringValues Values) FindFirst(ValueLocation[] places, HttpRequest request, IFormCollection? form)
         {
             foreach (var place in places)
             {
@@ -137,11 +137,11 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
 
     /// <summary>A claim, a cookie or a computed value. An MVC filter can sign the user in, so the value is read again after such filters.</summary>
     private sealed class FromCaller(LockPlaceholder placeholder, Func<HttpContext, string?> read, bool hasMvcFilters)
-        : RequestValue(placeholder, HandlerValue.Unknown with { Binding = Binding.AsSent })
+        : RequestValue(placeholder, HandlerValue.Unknown with { Binding = Binding.Verbatim })
     {
         public override bool IsChecked => hasMvcFilters && Placeholder.Source is not "cookie";
 
-        public override PlaceholderValue Read(HttpContext context, RequestBody body) => PlaceholderValue.Of(read(context));
+        public override PlaceholderValue Read(HttpContext context, RequestBody body) => PlaceholderValue.FromText(read(context));
 
         public override StringValues ReadBound(HttpContext context, BoundArguments arguments, bool mayBeSent)
         {
@@ -158,7 +158,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
     private sealed class FromBody(LockPlaceholder placeholder, HandlerValue bound, JsonValue value) : RequestValue(placeholder, bound)
     {
         public override PlaceholderValue Read(HttpContext context, RequestBody body) =>
-            body.Json is { } json && value.Read(json.Span) is { } sent ? new PlaceholderValue(TextOf(sent), sent.Text) : default;
+            body.Json is { } json && value.Read(json.Span) is { } sent ? new PlaceholderValue(GetText(sent), sent.Text) : default;
     }
 
     /// <summary>A property of a locked request class. It has no value until the request object is bound.</summary>

@@ -18,7 +18,7 @@ internal sealed class BenchCommand
         var command = new Command("bench", "Measures the round-trip and handoff latency of your Redis server, and recommends a TTL") { _for };
         host.SetAction(command, async (parsed, backend, report) =>
         {
-            var duration = HoldOptions.Duration(parsed, _for, DefaultDuration);
+            var duration = HoldOptions.GetDuration(parsed, _for, DefaultDuration);
             if (duration > MaxDuration)
                 throw CommandException.Usage($"--for must be at most 10m, but is '{parsed.GetValue(_for)}'.");
             var secondBackend = host.Connection.Open(parsed, report, host.Clock);

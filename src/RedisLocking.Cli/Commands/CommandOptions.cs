@@ -41,7 +41,7 @@ internal sealed class CommandOptions(string example)
             ? given
             : throw CommandException.Usage($"{parsed.CommandResult.Command.Name} needs a command after --, as in: {example}");
         var request = readLock(parsed);
-        var grace = HoldOptions.Duration(parsed, _grace, LeaseTimes.DefaultGrace(request.Ttl));
+        var grace = HoldOptions.GetDuration(parsed, _grace, LeaseTimes.DefaultGrace(request.Ttl));
         if (grace > LeaseTimes.MaxGrace(request.Ttl))
         {
             throw CommandException.Usage(

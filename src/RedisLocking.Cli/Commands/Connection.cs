@@ -68,10 +68,10 @@ internal sealed class Connection
     /// <exception cref="ArgumentException">A value is out of range.</exception>
     public ILockBackend Open(ParseResult parsed, Report report, TimeProvider clock)
     {
-        if (Choose(parsed).Server is { } server)
-            return new ServiceBackend(Address(server), Value(parsed, _apiKey, "REDISLOCK_API_KEY"), report.WriteNote, Timeout(parsed), clock);
+        if (SelectStore(parsed).Server is { } server)
+            return new ServiceBackend(ParseServerAddress(server), GetValue(parsed, _apiKey, "REDISLOCK_API_KEY"), report.WriteNote, GetTimeout(parsed), clock);
 
-        var options = RedisOptions(parsed);
+        var options = CreateRedisOptions(parsed);
         foreach (var warning in GetWarnings(parsed, options))
             report.WriteNote(warning);
         return new RedisBackend(options, clock);
@@ -79,9 +79,9 @@ internal sealed class Connection
 
     /// <summary>Creates the provider options for the specified Redis server.</summary>
     /// <exception cref="CommandException">A lock service is specified, or a value is invalid.</exception>
-    public RedisLockOptions RedisOptions(ParseResult parsed)
+    public RedisLockOptions CreateRedisOptions(ParseResult parsed)
     {
-        var (redis, server) = Choose(parsed);
+        var (redis, server) = SelectStore(parsed);
         if (server is not null)
         {
             throw CommandException.Usage(
@@ -90,21 +90,21 @@ internal sealed class Connection
 
         return new RedisLockOptions
         {
-            ConnectionString = ValidateConnectionString(redis ?? Variable("ConnectionStrings__Redis") ?? DefaultRedis),
-            PasswordFile = PasswordPath(parsed),
-            KeyPrefix = Value(parsed, _prefix, "REDISLOCK_PREFIX") ?? new RedisLockOptions().KeyPrefix,
-            OperationDeadline = Timeout(parsed),
+            ConnectionString = ValidateConnectionString(redis ?? GetVariable("ConnectionStrings__Redis") ?? DefaultRedis),
+            PasswordFile = GetPasswordPath(parsed),
+            KeyPrefix = GetValue(parsed, _prefix, "REDISLOCK_PREFIX") ?? new RedisLockOptions().KeyPrefix,
+            OperationDeadline = GetTimeout(parsed),
         };
     }
 
     /// <summary>Returns the store that the command line specifies. If it specifies none, the environment variables are used.</summary>
-    private (string? Redis, string? Server) Choose(ParseResult parsed)
+    private (string? Redis, string? Server) SelectStore(ParseResult parsed)
     {
-        (string? Redis, string? Server) typed = (parsed.GetValue(_redis), parsed.GetValue(_server));
-        var chosen = typed is (null, null) ? (Variable("REDISLOCK_REDIS"), Variable("REDISLOCK_SERVER")) : typed;
+        (string? Redis, string? Server) fromArguments = (parsed.GetValue(_redis), parsed.GetValue(_server));
+        var chosen = fromArguments is (null, null) ? (GetVariable("REDISLOCK_REDIS"), GetVariable("REDISLOCK_SERVER")) : fromArguments;
         var error = chosen switch
         {
-            (not null, not null) when typed is (null, null) =>
+            (not null, not null) when fromArguments is (null, null) =>
                 "REDISLOCK_REDIS and REDISLOCK_SERVER are both set. Set only one of them: a Redis server, or a lock service.",
             (not null, not null) => "--redis and --server cannot be used together. Specify either a Redis server or a lock service.",
             (_, not null) when parsed.GetValue(_prefix) is not null => "--prefix is for a Redis server. A lock service has its own prefix.",
@@ -126,8 +126,8 @@ internal sealed class Connection
             yield return prefixWarning;
 
         // .NET applications read environment variables case-insensitively.
-        var applicationPrefix = Variable(ApplicationPrefixVariable) ?? Variable(ApplicationPrefixVariable.ToUpperInvariant());
-        var usesDefaultPrefix = Value(parsed, _prefix, "REDISLOCK_PREFIX") is null;
+        var applicationPrefix = GetVariable(ApplicationPrefixVariable) ?? GetVariable(ApplicationPrefixVariable.ToUpperInvariant());
+        var usesDefaultPrefix = GetValue(parsed, _prefix, "REDISLOCK_PREFIX") is null;
         if (usesDefaultPrefix && applicationPrefix is not null && applicationPrefix != options.KeyPrefix)
         {
             yield return $"{ApplicationPrefixVariable} is '{applicationPrefix}', but redislock doesn't read that variable and uses the prefix "
@@ -137,7 +137,7 @@ internal sealed class Connection
 
     private static string ValidateConnectionString(string connectionString)
     {
-        if (RedisLockOptionsRules.WhyUnusable(connectionString) is { } reason)
+        if (RedisLockOptionsRules.ValidateConnectionString(connectionString) is { } reason)
             throw CommandException.Usage($"{RedisSetting} cannot be used: {reason}");
         if (ConnectionString.Read(connectionString).EndPoints.Count == 0)
             throw CommandException.Usage($"{RedisSetting} has no valid server address. Write {ConnectionString.Formats}.");
@@ -145,21 +145,21 @@ internal sealed class Connection
     }
 
     // The library also checks the file, but its message refers to the library's option instead of the flag.
-    private string? PasswordPath(ParseResult parsed)
+    private string? GetPasswordPath(ParseResult parsed)
     {
-        var path = Value(parsed, _passwordFile, "REDISLOCK_PASSWORD_FILE");
+        var path = GetValue(parsed, _passwordFile, "REDISLOCK_PASSWORD_FILE");
         if (path is null)
             return null;
         if (string.IsNullOrWhiteSpace(path))
             throw CommandException.Usage("--password-file (or REDISLOCK_PASSWORD_FILE) is the path of a file; it is empty.");
-        if (PasswordFile.WhyUnusable(path) is { } reason)
+        if (PasswordFile.Validate(path) is { } reason)
             throw CommandException.Usage($"--password-file (or REDISLOCK_PASSWORD_FILE) cannot be used: {reason}");
         return path;
     }
 
-    private TimeSpan Timeout(ParseResult parsed)
+    private TimeSpan GetTimeout(ParseResult parsed)
     {
-        if (Value(parsed, _timeout, "REDISLOCK_TIMEOUT") is not { } text)
+        if (GetValue(parsed, _timeout, "REDISLOCK_TIMEOUT") is not { } text)
             return DefaultTimeout;
 
         var timeout = DurationSetting.Parse(text);
@@ -167,14 +167,14 @@ internal sealed class Connection
         return isValid ? timeout.Value : throw CommandException.Usage($"--timeout (or REDISLOCK_TIMEOUT) is 10ms to 1m; {SettingValue.Display(text)} is not.");
     }
 
-    private static Uri Address(string server) =>
+    private static Uri ParseServerAddress(string server) =>
         Uri.TryCreate(server, UriKind.Absolute, out var address) && address.Scheme is "http" or "https"
             ? address
             : throw CommandException.Usage(
                 $"--server (or REDISLOCK_SERVER) is an address such as https://locks.example.org; {SettingValue.Display(server)} is not.");
 
-    private static string? Value(ParseResult parsed, Option<string> option, string variable) => parsed.GetValue(option) ?? Variable(variable);
+    private static string? GetValue(ParseResult parsed, Option<string> option, string variable) => parsed.GetValue(option) ?? GetVariable(variable);
 
     // An empty variable in a systemd unit or a manifest is treated as not set.
-    private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+    private static string? GetVariable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

@@ -27,7 +27,7 @@ internal sealed class DoctorCommand
         var command = new Command("doctor", "Tests each feature on your Redis server, checks its settings, and recommends changes") { _storePrefix, _strict };
         host.SetAction(command, async (parsed, report) =>
         {
-            var redisOptions = host.Connection.RedisOptions(parsed);
+            var redisOptions = host.Connection.CreateRedisOptions(parsed);
             await using var examination = new Examination(redisOptions, parsed.GetValue(_storePrefix) ?? DefaultStorePrefix, host.Clock);
             using var interruption = new Interruption();
             try

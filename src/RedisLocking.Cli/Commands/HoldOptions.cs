@@ -8,7 +8,7 @@ namespace RedisLocking.Cli.Commands;
 /// <summary>Defines the options that apply to every kind of lease.</summary>
 internal sealed class HoldOptions
 {
-    private const int LongestOwner = 128;
+    private const int MaxOwnerLength = 128;
 
     private readonly Option<string> _ttl = new("--ttl")
     {
@@ -28,17 +28,17 @@ internal sealed class HoldOptions
     /// <exception cref="CommandException">A value is invalid or out of range.</exception>
     public (TimeSpan Ttl, string Owner) Read(ParseResult parsed)
     {
-        var ttl = Duration(parsed, _ttl, LeaseOptions.DefaultTtl);
+        var ttl = GetDuration(parsed, _ttl, LeaseOptions.DefaultTtl);
         return ttl >= LeaseOptions.MinTtl && ttl <= LeaseOptions.MaxTtl
-            ? (ttl, parsed.GetValue(_owner) ?? DefaultOwner())
+            ? (ttl, parsed.GetValue(_owner) ?? GetDefaultOwner())
             : throw CommandException.Usage($"--ttl is 100ms to 24h; '{parsed.GetValue(_ttl)}' is not.");
     }
 
-    /// <summary>Returns the duration that the option specifies, or <paramref name="unset"/> if the option is missing.</summary>
-    public static TimeSpan Duration(ParseResult parsed, Option<string> option, TimeSpan unset)
+    /// <summary>Returns the duration that the option specifies, or <paramref name="defaultValue"/> if the option is missing.</summary>
+    public static TimeSpan GetDuration(ParseResult parsed, Option<string> option, TimeSpan defaultValue)
     {
         if (parsed.GetValue(option) is not { } text)
-            return unset;
+            return defaultValue;
 
         var duration = DurationSetting.Parse(text);
         if (!duration.IsExplicit)
@@ -50,9 +50,9 @@ internal sealed class HoldOptions
         return duration.Value;
     }
 
-    private static string DefaultOwner()
+    private static string GetDefaultOwner()
     {
         var owner = string.Create(CultureInfo.InvariantCulture, $"{Environment.UserName}@{Environment.MachineName}/{Environment.ProcessId}");
-        return owner.Length <= LongestOwner ? owner : owner[^LongestOwner..];
+        return owner.Length <= MaxOwnerLength ? owner : owner[^MaxOwnerLength..];
     }
 }

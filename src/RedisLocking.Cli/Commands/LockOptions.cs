@@ -52,9 +52,9 @@ internal sealed class LockOptions
     public LockRequest Read(ParseResult parsed, TimeSpan defaultWait = default)
     {
         var (ttl, owner) = _hold.Read(parsed);
-        var wait = parsed.GetValue(_wait) == Forever ? Timeout.InfiniteTimeSpan : HoldOptions.Duration(parsed, _wait, defaultWait);
+        var wait = parsed.GetValue(_wait) == Forever ? Timeout.InfiniteTimeSpan : HoldOptions.GetDuration(parsed, _wait, defaultWait);
         var (kind, permits) = ReadKind(parsed);
-        var minHold = HoldOptions.Duration(parsed, _minHold, TimeSpan.Zero);
+        var minHold = HoldOptions.GetDuration(parsed, _minHold, TimeSpan.Zero);
         return minHold <= LeaseOptions.MaxTtl
             ? new LockRequest(new LockName(parsed.GetRequiredValue(_key)), ttl, wait, owner, kind, permits) { MinHold = minHold }
             : throw CommandException.Usage($"--min-hold must be at most 24h, but is '{parsed.GetValue(_minHold)}'.");

@@ -23,11 +23,11 @@ internal sealed class DoctorClient : IAsyncDisposable
         Timeout = options.OperationDeadline;
 
         // The Redis client reports why it can't connect only after its initial attempts, which take up to 15 seconds by default.
-        var settings = ConnectionText.Parse(options.ConnectionString!);
+        var settings = ClientOptions.Parse(options.ConnectionString!);
         settings.ConnectRetry = 1;
         settings.ConnectTimeout = Math.Min(settings.ConnectTimeout, (int)Timeout.TotalMilliseconds);
         _factory = new ClientFactory(settings, options.Credentials, monotonic);
-        _runner = new ScriptRunner(RedisConnection.To(_factory, monotonic, NullLogger.Instance), keys, monotonic);
+        _runner = new ScriptRunner(RedisConnection.Create(_factory, monotonic, NullLogger.Instance), keys, monotonic);
     }
 
     /// <summary>Gets the timeout of one operation.</summary>
@@ -138,7 +138,7 @@ internal sealed class DoctorClient : IAsyncDisposable
     public async Task<T?> QueryServerAsync<T>(ConfigurationOptions options, Func<IServer, Task<T?>> query)
         where T : class
     {
-        var connecting = _factory.For(options).ConnectAsync(attempts: 1);
+        var connecting = _factory.WithOptions(options).ConnectAsync(attempts: 1);
         try
         {
             var multiplexer = await connecting.WaitAsync(Timeout, Clock);

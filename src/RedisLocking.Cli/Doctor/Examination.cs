@@ -16,7 +16,7 @@ internal sealed class Examination : IAsyncDisposable
     /// <exception cref="CommandException">A prefix is invalid.</exception>
     public Examination(RedisLockOptions options, string storePrefix, TimeProvider clock)
     {
-        _sandbox = new Sandbox(RedisLockOptionsRules.Checked(options, _ => null), storePrefix, clock);
+        _sandbox = new Sandbox(RedisLockOptionsRules.ValidateAndClone(options, _ => null), storePrefix, clock);
         _client = new DoctorClient(options, _sandbox.Keys, clock);
         _cleanup = new Cleanup(_client, _sandbox);
     }

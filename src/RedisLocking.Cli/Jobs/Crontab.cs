@@ -85,7 +85,7 @@ internal sealed class Crontab
     {
         foreach (var offset in (ReadOnlySpan<TimeSpan>)[TimeSpan.Zero, MaxEarlyStart, -MaxLateStart])
         {
-            if (_schedules[0].FindFirstPass(now + offset) is { } first && FindDue(first - offset) is { } due)
+            if (_schedules[0].FindFirstInstance(now + offset) is { } first && FindDue(first - offset) is { } due)
                 return due;
         }
 
@@ -94,7 +94,7 @@ internal sealed class Crontab
 
     private DateTimeOffset? FindDue(DateTimeOffset now)
     {
-        var latest = _schedules.Max(candidate => candidate.AtOrBefore(now));
+        var latest = _schedules.Max(candidate => candidate.GetLatest(now));
         DateTimeOffset? last = now - latest < MaxLateStart ? latest : null;
         var next = GetNextAfter(now);
 
@@ -104,5 +104,5 @@ internal sealed class Crontab
         return isEarly ? next : last;
     }
 
-    private DateTimeOffset GetNextAfter(DateTimeOffset time) => _schedules.Min(candidate => candidate.After(time));
+    private DateTimeOffset GetNextAfter(DateTimeOffset time) => _schedules.Min(candidate => candidate.GetNext(time));
 }

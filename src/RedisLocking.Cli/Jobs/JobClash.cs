@@ -17,7 +17,7 @@ internal sealed record JobClash(string Message, bool IsOtherJob)
             return null;
 
         var isOtherApplication = !other.IsSameApplication(job.Scheduler);
-        var isOtherSchedule = other.Schedule is { } schedule && CronSchedule.TryRead(job.Scheduler.Schedule!)?.IsSameAs(schedule) == false;
+        var isOtherSchedule = other.Schedule is { } schedule && CronSchedule.TryParseText(job.Scheduler.Schedule!)?.IsSameAs(schedule) == false;
         if (!isOtherApplication && !isOtherSchedule)
             return null;
 

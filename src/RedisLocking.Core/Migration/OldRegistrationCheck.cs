@@ -17,7 +17,7 @@ internal sealed class OldRegistrationCheck(IServiceProvider services, IServiceCo
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         // A test can add the adapter on top of the application's registrations.
-        if (BuildTime.IsNow || TestHost.HasTestLocks(services) || TogetherRegistration.IsRegistered(registrations))
+        if (BuildTime.IsGeneratingDocument || TestHost.HasTestLocks(services) || TogetherRegistration.IsRegistered(registrations))
             return;
 
         // The check might run a factory of the application, which can block while it connects, or throw. Neither may prevent startup.

@@ -33,7 +33,7 @@ internal readonly record struct CommandFacts(CommandSource Source, bool HasRawSq
     /// Gets whether a <c>[Fenced]</c> handler in the async flow uses the same database through another context, and the command hasn't joined its
     /// transaction.
     /// </summary>
-    public bool IsBesideHandler { get; init; }
+    public bool IsOutsideFencedTransaction { get; init; }
 
     /// <summary>Gets whether a <c>[Fenced]</c> handler in the async flow uses the same database through any context.</summary>
     public bool IsCovered { get; init; }
@@ -48,7 +48,7 @@ internal readonly record struct CommandFacts(CommandSource Source, bool HasRawSq
     public bool TransactionHasLocks { get; init; }
 
     /// <summary>Gets whether recording the token would wait for another context of the scope, because the database allows only one writer.</summary>
-    public bool HasWriterBeside { get; init; }
+    public bool HasOtherWriter { get; init; }
 
     public SqlEffect Effect { get; init; }
 

@@ -8,8 +8,8 @@ internal enum FenceSteps
 
     /// <summary>Throws if the guarded transaction has failed or ended.</summary>
     CheckGuard = 1 << 0,
-    RefuseBeside = 1 << 1,
-    WarnOfSqlBeside = 1 << 2,
+    RejectOutsideFencedTransaction = 1 << 1,
+    WarnOfSqlOutsideFencedTransaction = 1 << 2,
 
     /// <summary>Checks that the guarded transaction still exists in the database, if the driver can't detect that it has ended.</summary>
     CheckWrite = 1 << 3,
@@ -45,14 +45,14 @@ internal enum FenceSteps
     LockRow = 1 << 15,
 
     /// <summary>Reports a second commit under one lease, and a write after reads without a recorded token.</summary>
-    NoteWrite = 1 << 16,
+    TrackWrite = 1 << 16,
 
     /// <summary>Treats the fence rows as unlocked, because the command might end the transaction or roll part of it back.</summary>
     ForgetHeld = 1 << 17,
 
     /// <summary>Makes the next command check the tokens again, because this one might switch the connection to another fence table.</summary>
-    ForgetPlace = 1 << 18,
+    ForgetSchema = 1 << 18,
 
     /// <summary>Reports a second read under a read lock.</summary>
-    NoteRead = 1 << 19,
+    TrackRead = 1 << 19,
 }

@@ -11,10 +11,10 @@ internal static partial class RawSql
     /// <summary>Returns the strongest effect of the statements.</summary>
     /// <param name="sql">One or more statements.</param>
     /// <param name="database">The database whose SQL dialect the statements use.</param>
-    public static SqlEffect EffectOf(string sql, SqlDatabase database)
+    public static SqlEffect GetEffect(string sql, SqlDatabase database)
     {
-        var statements = NotCode.Replace(sql, " ").Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        var effects = Array.ConvertAll(statements, statement => EffectOfOne(statement, database));
+        var statements = LiteralOrComment.Replace(sql, " ").Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        var effects = Array.ConvertAll(statements, statement => GetStatementEffect(statement, database));
         var commits = effects.Contains(SqlEffect.Maintenance) || (effects.Contains(SqlEffect.Standalone) && database == SqlDatabase.MySql);
         return effects.DefaultIfEmpty().Max() switch
         {
@@ -26,23 +26,23 @@ internal static partial class RawSql
 
     // Matches string literals, quoted identifiers, comments, and PostgreSQL's dollar-quoted bodies.
     [GeneratedRegex("""'[^']*'|"[^"]*"|`[^`]*`|--[^\n]*|/\*.*?\*/|(?<tag>\$\w*\$).*?\k<tag>""", Options, Timeout.Infinite)]
-    private static partial Regex NotCode { get; }
+    private static partial Regex LiteralOrComment { get; }
 
     [GeneratedRegex(@"^[\s(]*(?<first>\w*)\s*(?<second>\w*)", Options, Timeout.Infinite)]
     private static partial Regex FirstWords { get; }
 
     // Matches anywhere in the statement, because SQL Server needs no semicolon between statements, and a query can contain a part that writes.
     [GeneratedRegex(@"\b(INSERT|(?<!FOR\s+(NO\s+KEY\s+)?)UPDATE|DELETE|MERGE|INTO|EXEC|EXECUTE)\b", Options, Timeout.Infinite)]
-    private static partial Regex WritingWord { get; }
+    private static partial Regex WriteKeyword { get; }
 
     // On SQL Server, BEGIN and END also delimit a block, so only these forms control a transaction.
     [GeneratedRegex(@"\b(BEGIN\s+(DISTRIBUTED\s+)?TRAN(SACTION)?|COMMIT|ROLLBACK)\b", Options, Timeout.Infinite)]
-    private static partial Regex ControlOfSqlServer { get; }
+    private static partial Regex SqlServerTransactionControl { get; }
 
     [GeneratedRegex(@"\bEXEC(UTE)?\b", Options, Timeout.Infinite)]
-    private static partial Regex CallOfSqlServer { get; }
+    private static partial Regex SqlServerProcedureCall { get; }
 
-    private static SqlEffect EffectOfOne(string statement, SqlDatabase database)
+    private static SqlEffect GetStatementEffect(string statement, SqlDatabase database)
     {
         var words = FirstWords.Match(statement.ToUpperInvariant()).Groups;
         var isPostgreSql = database == SqlDatabase.PostgreSql;
@@ -50,8 +50,8 @@ internal static partial class RawSql
         return (words["first"].Value, words["second"].Value) switch
         {
             ("CREATE" or "ALTER" or "DROP", _) => SqlEffect.Standalone,
-            _ when isSqlServer && ControlOfSqlServer.IsMatch(statement) => SqlEffect.Unguardable,
-            _ when isSqlServer && CallOfSqlServer.IsMatch(statement) => SqlEffect.Standalone,
+            _ when isSqlServer && SqlServerTransactionControl.IsMatch(statement) => SqlEffect.Unguardable,
+            _ when isSqlServer && SqlServerProcedureCall.IsMatch(statement) => SqlEffect.Standalone,
             ("CALL", _) when isPostgreSql => SqlEffect.Standalone,
             ("LOCK", _) when isPostgreSql => SqlEffect.First,
             ("PRAGMA", _) or ("SET", "TRANSACTION") when !isSqlServer => SqlEffect.First,
@@ -59,7 +59,7 @@ internal static partial class RawSql
             ("BEGIN" or "START" or "COMMIT" or "END" or "ROLLBACK" or "XA" or "LOCK" or "UNLOCK", _) when !isSqlServer => SqlEffect.Unguardable,
             ("VACUUM" or "REINDEX" or "CLUSTER" or "OPTIMIZE" or "ANALYZE" or "DISCARD" or "ATTACH" or "DETACH" or "BACKUP" or "RESTORE" or "DBCC", _) =>
                 SqlEffect.Maintenance,
-            _ when WritingWord.IsMatch(statement) => SqlEffect.RawWrite,
+            _ when WriteKeyword.IsMatch(statement) => SqlEffect.RawWrite,
             ("SET" or "RESET" or "SHOW" or "USE" or "LISTEN" or "UNLISTEN" or "SAVEPOINT" or "RELEASE", _) => SqlEffect.Setting,
             ("SELECT" or "WITH" or "VALUES" or "EXPLAIN", _) => isPostgreSql || database == SqlDatabase.MySql ? SqlEffect.RawQuery : SqlEffect.Read,
             _ => SqlEffect.RawWrite,

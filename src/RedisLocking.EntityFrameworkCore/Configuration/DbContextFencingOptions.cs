@@ -36,7 +36,7 @@ public sealed class DbContextFencingOptions
     /// <value>
     /// 100 ms to 24 h, or <see cref="Timeout.InfiniteTimeSpan"/> for no limit. The default is null, which uses the lease's TTL, with a minimum of 1 s.
     /// </value>
-    public TimeSpan? IdleLimit { get; set => field = Checked(value, nameof(IdleLimit)); }
+    public TimeSpan? IdleLimit { get; set => field = ValidateIdleLimit(value, nameof(IdleLimit)); }
 
     /// <summary>
     /// Gets or sets whether the responses of idempotent requests are stored in the context's database, unless the application registers another
@@ -70,7 +70,7 @@ public sealed class DbContextFencingOptions
     }
 
     /// <summary>Returns the idle limit for a transaction under the lease, or null if there is no limit.</summary>
-    internal static TimeSpan? LimitFor(ILockLease lease, TimeSpan? option)
+    internal static TimeSpan? GetIdleLimit(ILockLease lease, TimeSpan? option)
     {
         if (option is not null)
             return option == Timeout.InfiniteTimeSpan ? null : option;
@@ -79,7 +79,7 @@ public sealed class DbContextFencingOptions
         return lease.Ttl is { } ttl ? TimeSpan.FromTicks(Math.Clamp(ttl.Ticks, TimeSpan.TicksPerSecond, LeaseOptions.MaxTtl.Ticks)) : LeaseOptions.DefaultTtl;
     }
 
-    internal static TimeSpan? Checked(TimeSpan? limit, [CallerArgumentExpression(nameof(limit))] string? name = null) =>
+    internal static TimeSpan? ValidateIdleLimit(TimeSpan? limit, [CallerArgumentExpression(nameof(limit))] string? name = null) =>
         limit is null || limit == Timeout.InfiniteTimeSpan || (limit >= LeaseOptions.MinTtl && limit <= LeaseOptions.MaxTtl)
             ? limit
             : throw new ArgumentOutOfRangeException(name, limit, "The idle limit must be 100 ms to 24 h, or Timeout.InfiniteTimeSpan for no limit.");

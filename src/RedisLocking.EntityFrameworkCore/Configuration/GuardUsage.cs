@@ -26,8 +26,8 @@ internal sealed class GuardUsage
             return;
 
         // Without metadata, assume that the assembly uses them.
-        var uses = AssemblyUses.Of(assembly);
-        if (uses is null || uses.Names("FencedAttribute`1") || uses.Names("DbContextGuardExtensions"))
+        var uses = AssemblyUses.Get(assembly);
+        if (uses is null || uses.References("FencedAttribute`1") || uses.References("DbContextGuardExtensions"))
             _isPossible = true;
     }
 

@@ -38,7 +38,7 @@ internal sealed class ContextState
         _hasManager = context.GetService<IDbContextTransactionManager>() is FencingTransactionManager;
         var interceptors = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.Interceptors ?? [];
         Fence = _hasManager && _options!.GuardOwnTransactions
-            ? new ContextFence(_connection, _options.IdleLimit, context.GetService<ConnectionOpens>(), [.. interceptors])
+            ? new ContextFence(_connection, _options.IdleLimit, context.GetService<ConnectionOpenTracker>(), [.. interceptors])
             : null;
     }
 
@@ -77,14 +77,14 @@ internal sealed class ContextState
         get
         {
             if (_history is not { IsCurrent: true })
-                _history = new TrackingHistory(Context, seesCommands: KeepsHistory);
+                _history = new TrackingHistory(Context, observesCommands: KeepsHistory);
             return _history;
         }
     }
 
-    public static ContextState Of(DbContext context) => States.GetOrAdd(context, static context => new ContextState(context));
+    public static ContextState GetOrCreate(DbContext context) => States.GetOrAdd(context, static context => new ContextState(context));
 
-    /// <summary>Returns the state if it exists. Unlike <see cref="Of"/>, this doesn't cause a new context to initialize its services.</summary>
+    /// <summary>Returns the state if it exists. Unlike <see cref="GetOrCreate"/>, this doesn't cause a new context to initialize its services.</summary>
     public static ContextState? Find(DbContext? context) => context is not null && States.TryGetValue(context, out var state) ? state : null;
 
     public OuterTransaction Wrap(IDbContextTransaction transaction)
@@ -92,8 +92,8 @@ internal sealed class ContextState
         if (_outer?.Inner == transaction)
             return _outer;
 
-        _ = _outer?.Kept.ReleaseAsync();
-        Fence?.NoteTransaction();
+        _ = _outer?.DeferredLeases.ReleaseAsync();
+        Fence?.OnTransactionStarted();
         return _outer = new OuterTransaction(transaction, _connection, this);
     }
 
@@ -105,40 +105,40 @@ internal sealed class ContextState
     };
 
     /// <summary>Call this after the results of a command have been read. The context might already be disposed.</summary>
-    public void NoteRead(Guid command) => _history?.NoteRead(command);
+    public void OnResultsRead(Guid command) => _history?.OnResultsRead(command);
 
     /// <summary>Registers the context with the locked requests of the current async flow. Each request calls back once when it completes.</summary>
-    public void NoteUse()
+    public void RegisterUse()
     {
         if (!_hasManager || RunningRequest.Innermost is null)
             return;
 
         lock (_users)
         {
-            foreach (var request in RunningRequest.OfFlow().Where(request => request.Lease is not null && !_users.Contains(request)))
+            foreach (var request in RunningRequest.InCurrentFlow().Where(request => request.Lease is not null && !_users.Contains(request)))
             {
                 _users.Add(request);
-                request.AtEnd(() => OnRequestEnd(request));
+                request.OnCompleting(() => OnRequestEnd(request));
             }
         }
 
-        Fence?.NoteUse();
+        Fence?.DependOnCurrentLocks();
         if (Fence is not null && _outer is { } transaction && transaction.Inner == _connection.CurrentTransaction)
-            (RunningRequest.Innermost?.Transactions as ScopeContexts)?.NoteTransaction(this, transaction);
+            (RunningRequest.Innermost?.Transactions as ScopeContexts)?.TrackTransaction(this, transaction);
     }
 
     /// <summary>Records the tokens of the current locks before their handler runs.</summary>
     public async Task RecordTokensAsync(CancellationToken cancellationToken)
     {
         var fence = Fence!;
-        if (fence.NeedsTheWriter && ScopeContexts.FindWriterBeside(Context) is { } writer)
+        if (fence.NeedsWriteLock && ScopeContexts.FindOtherWriter(Context) is { } writer)
         {
-            writer.NoteUse();
+            writer.RegisterUse();
             return;
         }
 
         if (_connection.CurrentTransaction is not null)
-            NoteUse();
+            RegisterUse();
 
         fence.Opens.IsExpected = true;
         await _connection.OpenAsync(cancellationToken).ConfigureAwait(false);
@@ -161,20 +161,20 @@ internal sealed class ContextState
     /// </remarks>
     public Task AfterSaveAsync()
     {
-        Fence?.NoteSaved();
-        _isSaved = _unsaved is { Kept.IsLent: true };
+        Fence?.OnSaved();
+        _isSaved = _unsaved is { DeferredLeases.IsLent: true };
         return _isSaved ? Task.CompletedTask : ReleaseSavedAsync();
     }
 
     /// <summary>Call this when a request starts inside the open transaction. Other requests can run in parallel if they don't use the connection.</summary>
-    public void NoteStart(RunningRequest request)
+    public void OnRequestStarted(RunningRequest request)
     {
         if (_outer is not { } outer || FencedHandlers.Covers(Context))
             return;
 
-        Fence?.NoteStart(request);
+        Fence?.OnRequestStarted(request);
         if (outer.Owner is { } owner)
-            request.KeepIn(owner.Kept);
+            request.DeferReleaseTo(owner.DeferredLeases);
         if (outer.IsHandedOut)
             BeforeHandOutAsync().GetAwaiter().GetResult();
     }
@@ -182,15 +182,15 @@ internal sealed class ContextState
     /// <inheritdoc cref="ContextFence.BeforeHandOutAsync"/>
     public Task BeforeHandOutAsync()
     {
-        NoteUse();
+        RegisterUse();
         return Fence?.BeforeHandOutAsync() ?? Task.CompletedTask;
     }
 
     /// <summary>Call this when the context is disposed or returned to its pool. The connection then rolls back any transaction that is still open.</summary>
     public void Reset()
     {
-        _ = _outer?.Kept.ReleaseAsync();
-        _ = _unsaved?.Kept.ReleaseAsync();
+        _ = _outer?.DeferredLeases.ReleaseAsync();
+        _ = _unsaved?.DeferredLeases.ReleaseAsync();
         _outer = null;
         _unsaved = null;
         lock (_users)
@@ -203,12 +203,12 @@ internal sealed class ContextState
         if (Interlocked.Exchange(ref _unsaved, null) is not var (kept, scope))
             return Task.CompletedTask;
 
-        var transaction = _outer is { IsOpen: true } ? _outer.Owner?.Kept : ApplicationTransactions.KeptByScope;
+        var transaction = _outer is { IsOpen: true } ? _outer.Owner?.DeferredLeases : ApplicationTransactions.DeferredByScope;
         if (transaction is not null)
         {
             transaction.Heir = kept.Heir ?? transaction.Heir;
             kept.Heir = transaction;
-            scope.Note(transaction);
+            scope.Track(transaction);
         }
 
         return kept.ReleaseAsync();
@@ -224,23 +224,23 @@ internal sealed class ContextState
 
             var open = _outer is { IsOpen: true } outer ? outer : null;
             if (open is null)
-                _ = _outer?.Kept.ReleaseAsync(); // The application may have committed through the driver.
+                _ = _outer?.DeferredLeases.ReleaseAsync(); // The application may have committed through the driver.
             if (Fence is not null)
-                KeepIfNeeded(request, Fence, open);
+                DeferReleaseIfNeeded(request, Fence, open);
             else if (open is not null && _watch?.Passed.Includes(request.Lease!) != true)
-                request.ReportOpen($"a transaction of {Context.GetType().Name}");
+                request.WarnOfOpenTransaction($"a transaction of {Context.GetType().Name}");
         }
     }
 
-    private void KeepIfNeeded(RunningRequest request, ContextFence fence, OuterTransaction? open)
+    private void DeferReleaseIfNeeded(RunningRequest request, ContextFence fence, OuterTransaction? open)
     {
         var scope = request.Transactions as ScopeContexts;
-        var hasUnsaved = fence.NoteEnd(request, isOfScope: scope?.Owns(Context, request) is true, hasTransaction: open is not null);
-        scope?.NoteEnd(request);
-        var transaction = open?.Owner?.Kept;
+        var hasUnsaved = fence.OnRequestCompleted(request, belongsToScope: scope?.Owns(Context, request) is true, hasTransaction: open is not null);
+        scope?.OnRequestCompleted(request);
+        var transaction = open?.Owner?.DeferredLeases;
         var wasSaved = Interlocked.Exchange(ref _isSaved, false);
         if (transaction is not null)
-            request.KeepIn(transaction);
+            request.DeferReleaseTo(transaction);
 
         // Don't defer the release if the handler has thrown. Its changes are rarely saved, and the caller might retry in another scope.
         if (!hasUnsaved || request.Failure is not null)
@@ -250,17 +250,17 @@ internal sealed class ContextState
             return;
         }
 
-        if (_unsaved?.Kept is not { HasEnded: false } kept)
+        if (_unsaved?.DeferredLeases is not { HasEnded: false } kept)
         {
-            kept = scope!.KeepForSave(request.Lease!.Ttl ?? LeaseOptions.DefaultTtl);
+            kept = scope!.DeferUntilSave(request.Lease!.Ttl ?? LeaseOptions.DefaultTtl);
             _unsaved = new Unsaved(kept, scope);
         }
 
-        if ((transaction ?? scope!.Kept) is { } earlier)
-            earlier.Heir = kept;
+        if ((transaction ?? scope!.DeferredLeases) is { } existing)
+            existing.Heir = kept;
         else
-            request.KeepIn(kept);
+            request.DeferReleaseTo(kept);
     }
 
-    private sealed record Unsaved(KeptLeases Kept, ScopeContexts Scope);
+    private sealed record Unsaved(DeferredLeaseSet DeferredLeases, ScopeContexts Scope);
 }

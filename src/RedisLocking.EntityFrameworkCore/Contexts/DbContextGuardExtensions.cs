@@ -26,8 +26,8 @@ public static class DbContextGuardExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(lease);
-        _ = LockingTables.Of(context);
-        if (ContextState.Of(context).Watch is null && context.Database.CurrentTransaction is null && Transaction.Current is null)
+        _ = LockingTables.Get(context);
+        if (ContextState.GetOrCreate(context).Watch is null && context.Database.CurrentTransaction is null && Transaction.Current is null)
         {
             throw new InvalidOperationException(
                 $"{context.GetType().Name} has no transaction to guard with lock '{lease.Name}'. "
@@ -35,6 +35,6 @@ public static class DbContextGuardExtensions
                 + $"A TransactionScope needs {nameof(TransactionScopeAsyncFlowOption)}.{nameof(TransactionScopeAsyncFlowOption.Enabled)}.");
         }
 
-        return ContextGuard.RunAsync(ContextState.Of(context).StartWatch(), lease, cancellationToken);
+        return ContextGuard.RunAsync(ContextState.GetOrCreate(context).StartWatch(), lease, cancellationToken);
     }
 }

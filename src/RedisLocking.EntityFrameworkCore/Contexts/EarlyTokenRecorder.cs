@@ -18,7 +18,7 @@ internal sealed class EarlyTokenRecorder(IServiceProvider scope, IEnumerable<Gua
     /// <exception cref="LockLostException">A newer holder has already recorded its token, so the handler must not run.</exception>
     public async Task RecordAsync(CancellationToken cancellationToken)
     {
-        if (HeldLock.OfFlow().Count == 0)
+        if (HeldLock.FromCurrentFlow().Count == 0)
             return;
 
         await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -39,6 +39,6 @@ internal sealed class EarlyTokenRecorder(IServiceProvider scope, IEnumerable<Gua
         if (context.GetService<IDbContextTransactionManager>() is not FencingTransactionManager)
             return Task.CompletedTask;
 
-        return context.Database.CreateExecutionStrategy().ExecuteAsync(ContextState.Of(context).RecordTokensAsync, cancellationToken);
+        return context.Database.CreateExecutionStrategy().ExecuteAsync(ContextState.GetOrCreate(context).RecordTokensAsync, cancellationToken);
     }
 }

@@ -19,10 +19,10 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     public Transaction? EnlistedTransaction => Enlistment.EnlistedTransaction;
 
-    private ContextState State => field ??= ContextState.Of(connection.Context);
+    private ContextState State => field ??= ContextState.GetOrCreate(connection.Context);
 
     // Doesn't create the state, which is impossible for a context that is disposed or is being returned to its pool.
-    private ContextState? Used => ContextState.Find(connection.Context);
+    private ContextState? ExistingState => ContextState.Find(connection.Context);
 
     private ITransactionEnlistmentManager Enlistment => (ITransactionEnlistmentManager)connection;
 
@@ -33,8 +33,8 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     public IDbContextTransaction BeginTransaction(IsolationLevel isolationLevel)
     {
-        if (Nested(isolationLevel) is not { } nested)
-            return Begun(connection.BeginTransaction(isolationLevel));
+        if (CreateSavepointIfFenced(isolationLevel) is not { } nested)
+            return OnBegun(connection.BeginTransaction(isolationLevel));
 
         nested.Begin();
         return nested;
@@ -42,65 +42,65 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     public async Task<IDbContextTransaction> BeginTransactionAsync(IsolationLevel isolationLevel, CancellationToken cancellationToken = default)
     {
-        if (Nested(isolationLevel) is not { } nested)
-            return Begun(await connection.BeginTransactionAsync(isolationLevel, cancellationToken).ConfigureAwait(false));
+        if (CreateSavepointIfFenced(isolationLevel) is not { } nested)
+            return OnBegun(await connection.BeginTransactionAsync(isolationLevel, cancellationToken).ConfigureAwait(false));
 
         await nested.BeginAsync(cancellationToken).ConfigureAwait(false);
         return nested;
     }
 
-    public void CommitTransaction() => ToEnd().Commit();
+    public void CommitTransaction() => GetRequiredTransaction().Commit();
 
-    public Task CommitTransactionAsync(CancellationToken cancellationToken = default) => ToEnd().CommitAsync(cancellationToken);
+    public Task CommitTransactionAsync(CancellationToken cancellationToken = default) => GetRequiredTransaction().CommitAsync(cancellationToken);
 
-    public void RollbackTransaction() => ToEnd().Rollback();
+    public void RollbackTransaction() => GetRequiredTransaction().Rollback();
 
-    public Task RollbackTransactionAsync(CancellationToken cancellationToken = default) => ToEnd().RollbackAsync(cancellationToken);
+    public Task RollbackTransactionAsync(CancellationToken cancellationToken = default) => GetRequiredTransaction().RollbackAsync(cancellationToken);
 
     public IDbContextTransaction? UseTransaction(DbTransaction? transaction) =>
-        JoinedAsync(connection.UseTransaction(transaction), CancellationToken.None).GetAwaiter().GetResult();
+        OnJoinedAsync(connection.UseTransaction(transaction), CancellationToken.None).GetAwaiter().GetResult();
 
     public IDbContextTransaction? UseTransaction(DbTransaction? transaction, Guid transactionId) =>
-        JoinedAsync(connection.UseTransaction(transaction, transactionId), CancellationToken.None).GetAwaiter().GetResult();
+        OnJoinedAsync(connection.UseTransaction(transaction, transactionId), CancellationToken.None).GetAwaiter().GetResult();
 
     public async Task<IDbContextTransaction?> UseTransactionAsync(DbTransaction? transaction, CancellationToken cancellationToken = default) =>
-        await JoinedAsync(await connection.UseTransactionAsync(transaction, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+        await OnJoinedAsync(await connection.UseTransactionAsync(transaction, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
 
     public async Task<IDbContextTransaction?> UseTransactionAsync(
         DbTransaction? transaction, Guid transactionId, CancellationToken cancellationToken = default) =>
-        await JoinedAsync(await connection.UseTransactionAsync(transaction, transactionId, cancellationToken).ConfigureAwait(false), cancellationToken)
+        await OnJoinedAsync(await connection.UseTransactionAsync(transaction, transactionId, cancellationToken).ConfigureAwait(false), cancellationToken)
             .ConfigureAwait(false);
 
     public void EnlistTransaction(Transaction? transaction) => Enlistment.EnlistTransaction(transaction);
 
     public void ResetState()
     {
-        Used?.Latest?.Dispose();
-        Used?.Watch?.End();
-        Used?.Reset();
+        ExistingState?.Latest?.Dispose();
+        ExistingState?.Watch?.End();
+        ExistingState?.Reset();
         connection.ResetState();
     }
 
     public async Task ResetStateAsync(CancellationToken cancellationToken = default)
     {
-        if (Used?.Latest is { } latest)
+        if (ExistingState?.Latest is { } latest)
             await latest.DisposeAsync().ConfigureAwait(false);
-        Used?.Watch?.End();
-        Used?.Reset();
+        ExistingState?.Watch?.End();
+        ExistingState?.Reset();
         await connection.ResetStateAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public void Dispose() => Used?.Reset();
+    public void Dispose() => ExistingState?.Reset();
 
-    private OuterTransaction Begun(IDbContextTransaction transaction)
+    private OuterTransaction OnBegun(IDbContextTransaction transaction)
     {
         var outer = State.Wrap(transaction);
-        outer.NoteBegun();
-        State.NoteUse();
+        outer.MarkAsOwner();
+        State.RegisterUse();
         return outer;
     }
 
-    private async Task<OuterTransaction?> JoinedAsync(IDbContextTransaction? transaction, CancellationToken cancellationToken)
+    private async Task<OuterTransaction?> OnJoinedAsync(IDbContextTransaction? transaction, CancellationToken cancellationToken)
     {
         if (transaction is null)
             return null;
@@ -108,12 +108,12 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
         var outer = State.Wrap(transaction);
         outer.IsHandedOut = true;
         await State.BeforeHandOutAsync().ConfigureAwait(false);
-        if (FencedHandlers.JoinedBy(connection.Context, transaction.GetDbTransaction()) is { } fenced)
+        if (FencedHandlers.FindJoined(connection.Context, transaction.GetDbTransaction()) is { } fenced)
             await fenced.Joined.JoinAsync(State.History, cancellationToken).ConfigureAwait(false);
         return outer;
     }
 
-    private SavepointTransaction? Nested(IsolationLevel level)
+    private SavepointTransaction? CreateSavepointIfFenced(IsolationLevel level)
     {
         var watch = State.Watch;
         State.Fence?.Opens.IsExpected = watch is null;
@@ -130,6 +130,6 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
         return new SavepointTransaction(connection.CurrentTransaction!, watch);
     }
 
-    private IDbContextTransaction ToEnd() =>
+    private IDbContextTransaction GetRequiredTransaction() =>
         CurrentTransaction ?? throw new InvalidOperationException(RelationalStrings.NoActiveTransaction);
 }

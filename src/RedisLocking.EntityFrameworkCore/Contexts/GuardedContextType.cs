@@ -20,12 +20,12 @@ internal sealed class GuardedContextType
         if (registered.ImplementationType is { } type)
         {
             var parameters = type.GetConstructors().SelectMany(constructor => constructor.GetParameters());
-            IsSameWheneverCreated = parameters.All(needed => needed.ParameterType.IsAssignableFrom(options));
+            IsIndependentOfScope = parameters.All(parameter => parameter.ParameterType.IsAssignableFrom(options));
         }
         else
         {
             // EF Core registers a pooled context with a factory method.
-            IsSameWheneverCreated = registered.ImplementationFactory?.Method.DeclaringType?.Assembly == typeof(DbContext).Assembly;
+            IsIndependentOfScope = registered.ImplementationFactory?.Method.DeclaringType?.Assembly == typeof(DbContext).Assembly;
         }
 
         ServiceDescriptor? Find(Type service) => services.LastOrDefault(descriptor => descriptor.ServiceType == service && !descriptor.IsKeyedService);
@@ -45,5 +45,5 @@ internal sealed class GuardedContextType
     /// Gets whether the context is independent of its scope, for example of a tenant, so that it can be created at any time. This is true for a pooled
     /// context.
     /// </summary>
-    public bool IsSameWheneverCreated { get; }
+    public bool IsIndependentOfScope { get; }
 }

@@ -20,14 +20,14 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     private readonly Stack<IAsyncDisposable> _idleLimits = [];
 
     /// <summary>Gets the leases whose release is deferred until the transaction ends.</summary>
-    public KeptLeases Kept { get; } = new();
+    public DeferredLeaseSet DeferredLeases { get; } = new();
 
     /// <summary>
     /// Gets or sets whether the application has the underlying <see cref="DbTransaction"/>, with which it can write and commit without EF Core.
     /// </summary>
     public bool IsHandedOut { get; set; }
 
-    public bool IsOpen => !Kept.HasEnded && LocalTransaction.Find(Inner.GetDbTransaction()) is not null;
+    public bool IsOpen => !DeferredLeases.HasEnded && LocalTransaction.Find(Inner.GetDbTransaction()) is not null;
 
     /// <summary>Gets the wrapper of the context that began the transaction, or null if the application began it directly on the connection.</summary>
     public OuterTransaction? Owner =>
@@ -46,7 +46,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     protected override TransactionWatch? Watch => state.Watch is { } watch && watch.IsOf(Inner) ? watch : null;
 
-    public void NoteBegun() => Owners.AddOrUpdate(Inner.GetDbTransaction(), new WeakReference<OuterTransaction>(this));
+    public void MarkAsOwner() => Owners.AddOrUpdate(Inner.GetDbTransaction(), new WeakReference<OuterTransaction>(this));
 
     /// <summary>Keeps the connection open after the transaction ends, so that the idle limit can then be removed from it.</summary>
     public void RemoveAtEnd(IAsyncDisposable idleLimit)
@@ -96,7 +96,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         }
         finally
         {
-            _ = Kept.ReleaseAsync();
+            _ = DeferredLeases.ReleaseAsync();
             RemoveIdleLimitsAsync().GetAwaiter().GetResult();
         }
     }
@@ -110,7 +110,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         }
         finally
         {
-            await Kept.ReleaseAsync().ConfigureAwait(false);
+            await DeferredLeases.ReleaseAsync().ConfigureAwait(false);
             await RemoveIdleLimitsAsync().ConfigureAwait(false);
         }
     }
@@ -133,10 +133,10 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     private void ThrowIfJoinedToHandler()
     {
-        if (FencedHandlers.JoinedBy(connection.Context, Inner.GetDbTransaction()) is not { } fenced)
+        if (FencedHandlers.FindJoined(connection.Context, Inner.GetDbTransaction()) is not { } fenced)
             return;
 
-        fenced.Fail(EndedByHandler());
+        fenced.Fail(CreateEndedByHandlerException());
         fenced.ThrowIfFailed();
     }
 
@@ -146,7 +146,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         if (Watch is not { } watch)
             return;
         if (watch.HasHandler)
-            watch.Fail(EndedByHandler());
+            watch.Fail(CreateEndedByHandlerException());
         watch.ThrowIfFailed();
 
         // Interceptors of the application may use the context after the commit.
@@ -160,13 +160,13 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
             return false;
 
         if (watch.HasHandler)
-            watch.Fail(EndedByHandler());
+            watch.Fail(CreateEndedByHandlerException());
         else
             watch.End();
         return watch.HasFailed;
     }
 
-    private InvalidOperationException EndedByHandler() => new(
+    private InvalidOperationException CreateEndedByHandlerException() => new(
         $"A fenced handler cannot end the transaction of {connection.Context.GetType().Name} that it runs in. Return to commit it, or throw to roll it back. "
         + "The handler may end a transaction that it has begun itself.");
 }

@@ -21,23 +21,23 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     private ImmutableList<(ContextState State, OuterTransaction Transaction)> _used = [];
     private EarlyTokenRecorder? _recorder;
 
-    public override bool IsAnyOpen => Existing().Any(state => state.Latest is { IsOpen: true });
+    public override bool IsAnyOpen => GetExistingContexts().Any(state => state.Latest is { IsOpen: true });
 
     /// <summary>Call this when the options of a context are built, which shows that the scope is creating that context.</summary>
-    public static void NoteOptions(IServiceProvider services, Type context)
+    public static void OnOptionsBuilt(IServiceProvider services, Type context)
     {
         if (services.GetServices<GuardedContextType>().Any(type => type.Type == context && type.HasScopedOptions))
-            (Of(services) as ScopeContexts)?._created.Enqueue(context);
+            (From(services) as ScopeContexts)?._created.Enqueue(context);
     }
 
     /// <summary>Returns another context of the request or its scope that has an open transaction in the same database, or null.</summary>
-    public static ContextState? FindWriterBeside(DbContext reader)
+    public static ContextState? FindOtherWriter(DbContext reader)
     {
         if (RunningRequest.Innermost?.Transactions is not ScopeContexts contexts)
             return null;
 
         var usedByRequests = contexts._used.Where(used => used.Transaction.IsOpen).Select(used => used.State);
-        return contexts.Existing().Concat(usedByRequests).FirstOrDefault(other =>
+        return contexts.GetExistingContexts().Concat(usedByRequests).FirstOrDefault(other =>
             other.Latest is { IsOpen: true }
             && !ReferenceEquals(other.Context, reader)
             && other.Connection.ConnectionString == reader.Database.GetConnectionString());
@@ -49,7 +49,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     {
         try
         {
-            return types.Any(type => (CanAsk(type) || (type.IsScoped && ended.MessageType is null))
+            return types.Any(type => (CanResolve(type) || (type.IsScoped && ended.MessageType is null))
                 && type.Type.IsInstanceOfType(context) && ReferenceEquals(scope.GetService(type.Type), context));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
@@ -59,7 +59,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     }
 
     /// <summary>Tracks the transaction of a context that a request has used. The context can come from a factory.</summary>
-    public void NoteTransaction(ContextState state, OuterTransaction transaction)
+    public void TrackTransaction(ContextState state, OuterTransaction transaction)
     {
         if (!_used.Contains((state, transaction)))
             ImmutableInterlocked.Update(ref _used, static (used, added) => used.RemoveAll(other => !other.Transaction.IsOpen).Add(added), (state, transaction));
@@ -68,33 +68,33 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     /// <summary>
     /// Tracks the leases of a request that completes before its changes are committed. The scope might acquire the same locks again, for example in a retry.
     /// </summary>
-    public void NoteEnd(RunningRequest request)
+    public void OnRequestCompleted(RunningRequest request)
     {
         lock (_ended)
         {
-            foreach (var ended in HeldLock.Of(request).Where(held => held.IsNeededLater))
+            foreach (var ended in HeldLock.From(request).Where(held => held.IsNeededLater))
             {
-                var earlier = _ended.GetValueOrDefault(ended.Claim.Name, []);
-                _ended[ended.Claim.Name] = [.. earlier.Where(other => !other.HasSuccessor && other != ended), ended];
+                var previous = _ended.GetValueOrDefault(ended.Claim.Name, []);
+                _ended[ended.Claim.Name] = [.. previous.Where(other => !other.HasSuccessor && other != ended), ended];
 
                 // Otherwise, a loop in one scope would retain all of its leases.
-                earlier.FindAll(other => other.HasSuccessor).ForEach(other => other.Earlier = []);
+                previous.FindAll(other => other.HasSuccessor).ForEach(other => other.PreviousLeases = []);
             }
         }
     }
 
-    public override void NoteStart(RunningRequest request)
+    public override void OnRequestStarted(RunningRequest request)
     {
         lock (_ended)
         {
-            foreach (var held in _ended.Count == 0 ? [] : HeldLock.Of(request).Where(held => held.Request.Transactions == this))
-                held.Earlier = _ended.GetValueOrDefault(held.Claim.Name, []).FindAll(ended => ended.Claim.Token < held.Claim.Token);
+            foreach (var held in _ended.Count == 0 ? [] : HeldLock.From(request).Where(held => held.Request.Transactions == this))
+                held.PreviousLeases = _ended.GetValueOrDefault(held.Claim.Name, []).FindAll(ended => ended.Claim.Token < held.Claim.Token);
         }
 
-        foreach (var state in request.IsFenced ? [] : Existing())
+        foreach (var state in request.IsFenced ? [] : GetExistingContexts())
         {
             if (state.Latest is { IsOpen: true })
-                state.NoteStart(request);
+                state.OnRequestStarted(request);
             else
                 state.Fence!.WarnOfOpenConnection(request);
         }
@@ -105,10 +105,10 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
 
     private EarlyTokenRecorder GetRecorder() => LazyInitializer.EnsureInitialized(ref _recorder, () => new EarlyTokenRecorder(scope, types));
 
-    private bool CanAsk(GuardedContextType type) => type.IsSameWheneverCreated || _created.Contains(type.Type);
+    private bool CanResolve(GuardedContextType type) => type.IsIndependentOfScope || _created.Contains(type.Type);
 
-    private IEnumerable<ContextState> Existing() => types
-        .Where(CanAsk)
+    private IEnumerable<ContextState> GetExistingContexts() => types
+        .Where(CanResolve)
         .Select(type => ContextState.Find(Find(scope, type.Type) as DbContext)).OfType<ContextState>()
         .Where(state => state.Fence is not null);
 }

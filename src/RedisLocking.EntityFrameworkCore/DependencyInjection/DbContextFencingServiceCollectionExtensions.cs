@@ -35,10 +35,10 @@ public static class DbContextFencingServiceCollectionExtensions
         where TContext : DbContext
     {
         ArgumentNullException.ThrowIfNull(services);
-        if (services.FirstOrDefault(service => service.ServiceType == typeof(FencingRegistration<TContext>)) is { } earlier)
+        if (services.FirstOrDefault(service => service.ServiceType == typeof(FencingRegistration<TContext>)) is { } previous)
         {
             // AddFence must not be ignored after AddFencing, because the context would then lack the automatic fence.
-            var isSame = !options.IsRecommended || earlier.ImplementationInstance is FencingRegistration<TContext> { Options.IsRecommended: true };
+            var isSame = !options.IsRecommended || previous.ImplementationInstance is FencingRegistration<TContext> { Options.IsRecommended: true };
             if (configure is null && isSame)
                 return services;
 
@@ -62,14 +62,14 @@ public static class DbContextFencingServiceCollectionExtensions
                 RecordsTokenOnAcquire = options.RecordTokenOnAcquire,
             });
             services.TryAddScoped<ApplicationTransactions, ScopeContexts>();
-            services.ConfigureDbContext<TContext>(static (scope, _) => ScopeContexts.NoteOptions(scope, typeof(TContext)));
+            services.ConfigureDbContext<TContext>(static (scope, _) => ScopeContexts.OnOptionsBuilt(scope, typeof(TContext)));
             services.AddHostedService<StartupCheckService>();
         }
 
         // A lock provider registers its store only if there is none. If it has already done so, this later registration takes precedence.
         if (options.StoreAnswers
-            && services.Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService).All(ProviderServices.IsStoreOfProvider))
-            services.AddSingleton<IAnswerStore, ContextAnswerStore<TContext>>();
+            && services.Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService).All(ProviderServices.IsProviderStore))
+            services.AddSingleton<IAnswerStore, DbContextResponseStore<TContext>>();
         return options.RemoveOldRows ? services.AddFencingCleanup(new OldRowCleanup(registration).RunAsync) : services;
     }
 }

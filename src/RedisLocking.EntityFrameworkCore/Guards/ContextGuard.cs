@@ -13,16 +13,16 @@ internal static class ContextGuard
         try
         {
             var isFirst = watch.Passed.IsEmpty;
-            await PassAsync(watch, lease, cancellationToken).ConfigureAwait(false);
+            await CheckTokenAsync(watch, lease, cancellationToken).ConfigureAwait(false);
             watch.History.IsGuarded = true;
-            await SaveEarlierChangesAsync(watch, $"the guard of lock '{lease.Name}'", cancellationToken).ConfigureAwait(false);
+            await SavePendingChangesAsync(watch, $"the guard of lock '{lease.Name}'", cancellationToken).ConfigureAwait(false);
             watch.Passed.Add(lease);
             await TrackedEntities.RefreshAsync(watch.History, watch.Saves.Saved, isFirst, cancellationToken).ConfigureAwait(false);
             await watch.Joined.RefreshAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            watch.Refuse(failure);
+            watch.Reject(failure);
             watch.Scope?.Rollback();
             throw;
         }
@@ -32,49 +32,49 @@ internal static class ContextGuard
     /// <exception cref="InvalidOperationException">
     /// The transaction has no previous lock, or a change was abandoned or would overwrite a change of another transaction.
     /// </exception>
-    public static async Task SaveEarlierChangesAsync(TransactionWatch watch, string before, CancellationToken cancellationToken)
+    public static async Task SavePendingChangesAsync(TransactionWatch watch, string before, CancellationToken cancellationToken)
     {
-        if (TrackedEntities.Unsaved(watch.Context) is not [_, ..] unsaved)
+        if (TrackedEntities.GetUnsaved(watch.Context) is not [_, ..] unsaved)
             return;
 
-        var refused = watch.Passed.IsEmpty ? unsaved : unsaved.FindAll(entry => watch.Saves.Abandoned.Contains(entry.Entity));
-        if (refused.Count == 0)
-            refused = await new StaleChanges(watch.History, unsaved, watch.Saves.Saved).FindAsync(cancellationToken).ConfigureAwait(false);
-        if (refused.Count > 0)
+        var rejected = watch.Passed.IsEmpty ? unsaved : unsaved.FindAll(entry => watch.Saves.Abandoned.Contains(entry.Entity));
+        if (rejected.Count == 0)
+            rejected = await new StaleChanges(watch.History, unsaved, watch.Saves.Saved).FindAsync(cancellationToken).ConfigureAwait(false);
+        if (rejected.Count > 0)
         {
             throw new InvalidOperationException(
-                $"{watch.Context.GetType().Name} has changes from before {before}: {TrackedEntities.Describe(refused)}. "
+                $"{watch.Context.GetType().Name} has changes from before {before}: {TrackedEntities.Describe(rejected)}. "
                 + "They might be based on data that a previous lock holder has since changed, or remain from a failed save or a rollback. "
                 + "Make them after the guard, or save or discard them before it.");
         }
 
-        watch.Saves.NoteSaveOfGuard(unsaved);
+        watch.Saves.OnGuardSaving(unsaved);
         await watch.Context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Runs the guards again that a rollback to a savepoint has undone, because the caller still relies on them.</summary>
-    public static async Task RepeatAsync(TransactionWatch watch, string savepoint, CancellationToken cancellationToken)
+    public static async Task RestoreGuardsAsync(TransactionWatch watch, string savepoint, CancellationToken cancellationToken)
     {
         try
         {
-            foreach (var lease in watch.Passed.TakeAfter(savepoint))
+            foreach (var lease in watch.Passed.RemoveAfter(savepoint))
             {
-                await PassAsync(watch, lease, cancellationToken).ConfigureAwait(false);
+                await CheckTokenAsync(watch, lease, cancellationToken).ConfigureAwait(false);
                 watch.Passed.Add(lease);
             }
         }
         catch (Exception failure)
         {
-            watch.Refuse(failure);
+            watch.Reject(failure);
             throw;
         }
     }
 
-    private static async Task PassAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
+    private static async Task CheckTokenAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
     {
         // Don't set an idle limit that can't be removed, because it would terminate the connection for its next user in the pool.
         var staysOnConnection = watch.Tables.Provider.HasSessionIdleLimit;
-        var idleLimit = staysOnConnection && watch.RemoveAtEnd is null ? null : DbContextFencingOptions.LimitFor(lease, watch.IdleLimit);
+        var idleLimit = staysOnConnection && watch.RemoveAtEnd is null ? null : DbContextFencingOptions.GetIdleLimit(lease, watch.IdleLimit);
 
         // In a TransactionScope, the driver retains the physical connection even while EF Core has closed it.
         var database = watch.Context.Database;
@@ -82,7 +82,7 @@ internal static class ContextGuard
             await database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            FencedTransaction transaction = watch.Local is null ? ScopeTransaction.Join(watch.Connection, lease.Name) : SqlFence.Open(watch.Local, lease.Name);
+            FencedTransaction transaction = watch.Local is null ? ScopeTransaction.Join(watch.Connection, lease.Name) : SqlFence.RequireOpen(watch.Local, lease.Name);
             transaction.CommandTimeout = database.GetCommandTimeout();
             var limit = await watch.Tables.Fence.GuardCoreAsync(transaction, lease, idleLimit, cancellationToken).ConfigureAwait(false);
             if (staysOnConnection && idleLimit is not null)

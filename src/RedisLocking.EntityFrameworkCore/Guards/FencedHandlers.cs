@@ -10,7 +10,7 @@ internal static class FencedHandlers
     public static bool Any => RunningRequest.Find(static request => request.DatabaseState is TransactionWatch { HasHandler: true }) is not null;
 
     /// <summary>Returns the fenced transaction that the context has joined with <c>UseTransaction</c>, or null.</summary>
-    public static TransactionWatch? JoinedBy(DbContext? context, DbTransaction? transaction) =>
+    public static TransactionWatch? FindJoined(DbContext? context, DbTransaction? transaction) =>
         transaction is null ? null : Find(watch => !ReferenceEquals(watch.Context, context) && watch.Local == transaction);
 
     /// <summary>
@@ -19,16 +19,16 @@ internal static class FencedHandlers
     public static bool Covers(DbContext context) => Find(watch => watch.IsInDatabaseOf(context)) is not null;
 
     /// <summary>Returns the fenced transaction of another context in the same database, or null.</summary>
-    public static TransactionWatch? Beside(DbContext context) => Find(watch => !ReferenceEquals(watch.Context, context) && watch.IsInDatabaseOf(context));
+    public static TransactionWatch? FindInOtherContext(DbContext context) => Find(watch => !ReferenceEquals(watch.Context, context) && watch.IsInDatabaseOf(context));
 
     /// <summary>Rejects a write outside of the handler's transaction. The fence wouldn't cover it, and it could deadlock with that transaction.</summary>
-    public static void ThrowIfBeside(DbContext? context, DbTransaction? transaction)
+    public static void ThrowIfOutsideFencedTransaction(DbContext? context, DbTransaction? transaction)
     {
-        if (JoinedBy(context, transaction) is { } joined)
+        if (FindJoined(context, transaction) is { } joined)
         {
             joined.ThrowIfFailed();
         }
-        else if (context is not null && Beside(context)?.Context.GetType().Name is { } fenced)
+        else if (context is not null && FindInOtherContext(context)?.Context.GetType().Name is { } fenced)
         {
             var name = context.GetType().Name;
             throw new InvalidOperationException(

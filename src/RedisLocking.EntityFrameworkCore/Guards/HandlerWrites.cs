@@ -11,7 +11,7 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 internal sealed class HandlerWrites(TransactionWatch watch)
 {
     private bool _isBegunForHandler;
-    private bool _isSaveUnderWay;
+    private bool _isSaveInProgress;
     private bool _hasSentRawSql;
     private bool _isProbed;
 
@@ -40,32 +40,32 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     public void BeforeCommand(CommandSource source, string sql)
     {
         var isSave = source == CommandSource.SaveChanges;
-        if (!(isSave && (_isSaveUnderWay || _isProbed)))
+        if (!(isSave && (_isSaveInProgress || _isProbed)))
             ThrowIfEndedAsync().GetAwaiter().GetResult();
 
         _isProbed = false;
-        _isSaveUnderWay |= isSave;
+        _isSaveInProgress |= isSave;
         _hasSentRawSql |= source is CommandSource.ExecuteSqlRaw or CommandSource.FromSqlQuery;
-        Any |= !isSave && RawSql.EffectOf(sql, watch.Tables.Fences.Database!) is SqlEffect.RawWrite or SqlEffect.Standalone;
+        Any |= !isSave && RawSql.GetEffect(sql, watch.Tables.Fences.Database!) is SqlEffect.RawWrite or SqlEffect.Standalone;
     }
 
-    public void NoteSaved(int entities)
+    public void OnSaved(int entities)
     {
-        _isSaveUnderWay = false;
+        _isSaveInProgress = false;
         _isProbed = false;
         Any |= entities > 0;
     }
 
     /// <summary>Call this when EF Core has rolled a failed save back to its savepoint.</summary>
-    public void NoteSaveWhole() => _isSaveUnderWay = false;
+    public void OnSaveRolledBack() => _isSaveInProgress = false;
 
     /// <summary>Call this when a save has failed or was canceled.</summary>
-    public void NoteSaveStopped()
+    public void OnSaveInterrupted()
     {
-        var isHalf = _isSaveUnderWay && _isBegunForHandler && watch.HasHandler && watch.Savepoints.Count == 0;
-        _isSaveUnderWay = false;
+        var mayBePartial = _isSaveInProgress && _isBegunForHandler && watch.HasHandler && watch.Savepoints.Count == 0;
+        _isSaveInProgress = false;
         _isProbed = false;
-        if (isHalf && TrackedEntities.Unsaved(watch.Context).Sum(entry => entry.Metadata.GetTableMappings().Count()) > 1)
+        if (mayBePartial && TrackedEntities.GetUnsaved(watch.Context).Sum(entry => entry.Metadata.GetTableMappings().Count()) > 1)
         {
             watch.Fail(new InvalidOperationException(
                 $"A save of multiple rows in {watch.Context.GetType().Name} was interrupted, and EF Core has not undone its first part, so nothing is "
@@ -84,9 +84,9 @@ internal sealed class HandlerWrites(TransactionWatch watch)
             return;
 
         _hasSentRawSql = false;
-        if (await session.FailAsync(restart).ConfigureAwait(false) is not DbException)
+        if (await session.ExecuteExpectingErrorAsync(restart).ConfigureAwait(false) is not DbException)
         {
-            watch.Fail(watch.RolledBack(cause: null));
+            watch.Fail(watch.CreateEndedEarlyException(cause: null));
             watch.ThrowIfFailed();
         }
     }

@@ -41,8 +41,8 @@ internal sealed class JoinedContexts(TransactionWatch watch)
         try
         {
             joined.IsGuarded = true;
-            joined.OnRefusal = watch.Fail;
-            var unsaved = TrackedEntities.Unsaved(joined.Context);
+            joined.OnRejection = watch.Fail;
+            var unsaved = TrackedEntities.GetUnsaved(joined.Context);
             if (unsaved.Count == 0)
             {
                 await TrackedEntities.RefreshAsync(joined, new SavedMembers(), isFirstGuard, cancellationToken).ConfigureAwait(false);

@@ -26,16 +26,16 @@ internal sealed class TransactionSaves(DbContext context)
     /// <summary>Gets the entities whose changes the application has abandoned, because a save failed or a savepoint was rolled back.</summary>
     public HashSet<object> Abandoned { get; } = new(ReferenceEqualityComparer.Instance);
 
-    public void NoteSavepoint(string name) => _savepoints[name] = new Savepoint(Saved.Copy(), TrackedEntities.Objects(TrackedEntities.Unsaved(context)));
+    public void OnSavepointCreated(string name) => _savepoints[name] = new Savepoint(Saved.Copy(), TrackedEntities.ToEntitySet(TrackedEntities.GetUnsaved(context)));
 
     public void AbandonChanges()
     {
         HasUndoneWrites = true;
-        Abandoned.UnionWith(TrackedEntities.Unsaved(context).Select(entry => entry.Entity));
+        Abandoned.UnionWith(TrackedEntities.GetUnsaved(context).Select(entry => entry.Entity));
     }
 
     /// <summary>Call this before a guard saves pending changes.</summary>
-    public void NoteSaveOfGuard(List<EntityEntry> unsaved)
+    public void OnGuardSaving(List<EntityEntry> unsaved)
     {
         foreach (var savepoint in _savepoints.Values)
         {
@@ -44,19 +44,19 @@ internal sealed class TransactionSaves(DbContext context)
         }
     }
 
-    public void NoteSaving(List<EntityEntry> unsaved)
+    public void OnSaving(List<EntityEntry> unsaved)
     {
         Abandoned.Clear();
-        _running.Push(SavedMembers.Of(unsaved));
+        _running.Push(SavedMembers.From(unsaved));
     }
 
-    public void NoteSaveFailed()
+    public void OnSaveFailed()
     {
         _running.TryPop(out _);
         AbandonChanges();
     }
 
-    public void NoteSaved()
+    public void OnSaved()
     {
         if (_running.TryPop(out var written))
             Saved.Add(written);

@@ -34,13 +34,13 @@ internal sealed class TransactionWatch
         _connectionString = relational.ConnectionString;
         Context = history.Context;
         History = history;
-        Tables = LockingTables.Of(history.Context);
+        Tables = LockingTables.Get(history.Context);
         Connection = relational.DbConnection;
         Saves = new TransactionSaves(Context);
         Writes = new HandlerWrites(this);
         Local = _local?.GetDbTransaction();
         Scope = _local is null ? Transaction.Current : null;
-        history.OnRefusal = Fail;
+        history.OnRejection = Fail;
         Context.SavingChanges += OnSaving;
         Context.SavedChanges += OnSaved;
         Context.SaveChangesFailed += OnSaveFailed;
@@ -68,7 +68,7 @@ internal sealed class TransactionWatch
     /// </summary>
     public Action<IAsyncDisposable>? RemoveAtEnd { get; init; }
 
-    public PassedLeases Passed { get; } = new();
+    public GuardedLeases Passed { get; } = new();
 
     /// <summary>Gets or sets whether a <c>[Fenced]</c> handler is running. The handler doesn't own the transaction, so it can't end the watch.</summary>
     public bool HasHandler { get; set; }
@@ -113,7 +113,7 @@ internal sealed class TransactionWatch
     {
         _hasEnded = true;
         Savepoints.Clear();
-        History.Lost.NoteEndOfTransaction();
+        History.Lost.OnTransactionEnded();
         Context.SavingChanges -= OnSaving;
         Context.SavedChanges -= OnSaved;
         Context.SaveChangesFailed -= OnSaveFailed;
@@ -125,9 +125,9 @@ internal sealed class TransactionWatch
     /// <summary>
     /// Sets the failure, replacing any previous one. If the fence has closed the connection after a rejection, the rejection is the real cause.
     /// </summary>
-    public void Refuse(Exception refusal) => _failure = ExceptionDispatchInfo.Capture(refusal);
+    public void Reject(Exception rejection) => _failure = ExceptionDispatchInfo.Capture(rejection);
 
-    public void NoteError() => _hasSeenError = true;
+    public void OnError() => _hasSeenError = true;
 
     public void ThrowIfFailed()
     {
@@ -147,7 +147,7 @@ internal sealed class TransactionWatch
             ProbeAsync().GetAwaiter().GetResult();
     }
 
-    public InvalidOperationException RolledBack(DbException? cause) => new(
+    public InvalidOperationException CreateEndedEarlyException(DbException? cause) => new(
         $"The guarded transaction of {Name} has ended early, and nothing more is written in it. Either the database has rolled back after an error "
         + "that the application caught, or SQL of the handler has committed, as a procedure or TRUNCATE can.",
         cause);
@@ -173,7 +173,7 @@ internal sealed class TransactionWatch
             }
             catch (DbException failure)
             {
-                Fail(RolledBack(failure));
+                Fail(CreateEndedEarlyException(failure));
                 _failure!.Throw();
             }
         }
@@ -217,23 +217,23 @@ internal sealed class TransactionWatch
             return;
 
         ThrowIfFailed();
-        var unsaved = TrackedEntities.Unsaved(Context);
+        var unsaved = TrackedEntities.GetUnsaved(Context);
         if (unsaved.Count > 0)
             Writes.BeforeSave();
-        Saves.NoteSaving(unsaved);
+        Saves.OnSaving(unsaved);
     }
 
     private void OnSaved(object? sender, SavedChangesEventArgs args)
     {
-        Saves.NoteSaved();
-        Writes.NoteSaved(args.EntitiesSavedCount);
+        Saves.OnSaved();
+        Writes.OnSaved(args.EntitiesSavedCount);
     }
 
     private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs args)
     {
-        Writes.NoteSaveStopped();
-        NoteError();
-        Saves.NoteSaveFailed();
+        Writes.OnSaveInterrupted();
+        OnError();
+        Saves.OnSaveFailed();
     }
 
     // This also blocks Dapper and contexts without the interceptors. It must not throw, because some drivers would leave the connection open.

@@ -62,8 +62,8 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
         if (Watch is not { } watch)
             return;
 
-        watch.Passed.NoteSavepoint(name);
-        watch.Saves.NoteSavepoint(name);
+        watch.Passed.OnSavepointCreated(name);
+        watch.Saves.OnSavepointCreated(name);
     }
 
     private Task AfterRollbackAsync(string savepoint, CancellationToken cancellationToken)
@@ -73,7 +73,7 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
 
         watch.Saves.AbandonChanges();
         if (watch.Saves.RollBackTo(savepoint) is not { } lost)
-            return ContextGuard.RepeatAsync(watch, savepoint, cancellationToken);
+            return ContextGuard.RestoreGuardsAsync(watch, savepoint, cancellationToken);
 
         // The exception is thrown on the next use, because here it would hide the reason for the rollback.
         watch.Fail(new InvalidOperationException(

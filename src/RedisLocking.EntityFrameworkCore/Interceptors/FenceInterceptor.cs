@@ -7,7 +7,7 @@ namespace RedisLocking.EntityFrameworkCore.Interceptors;
 /// <summary>The base class of the interceptors for <c>GuardOwnTransactions</c>. Their synchronous methods block, because the fence is asynchronous.</summary>
 internal abstract class FenceInterceptor
 {
-    protected static ContextFence? FenceOf(DbContext? context) => context is null ? null : ContextState.Of(context).Fence;
+    protected static ContextFence? FindFence(DbContext? context) => context is null ? null : ContextState.GetOrCreate(context).Fence;
 
     protected static T Wait<T>(Task? step, T result)
     {

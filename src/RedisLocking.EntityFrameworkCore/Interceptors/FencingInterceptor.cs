@@ -22,19 +22,19 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
             return result;
 
         // A migration doesn't register the context with the request, because it might be the one that creates the fence table.
-        var state = ContextState.Of(context);
+        var state = ContextState.GetOrCreate(context);
         var source = eventData.CommandSource;
         state.HasRawSql = hasRawSql;
         state.Fence?.Opens.IsExpected = true;
         if (source != CommandSource.Migrations)
-            state.NoteUse();
+            state.RegisterUse();
 
-        var joined = FencedHandlers.JoinedBy(context, result.Transaction);
+        var joined = FencedHandlers.FindJoined(context, result.Transaction);
         var watch = state.Watch ?? joined;
         var steps = CommandRules.Decide(new CommandFacts(source, hasRawSql)
         {
             IsGuarded = watch is not null,
-            IsBesideHandler = joined is null && FencedHandlers.Beside(context) is not null,
+            IsOutsideFencedTransaction = joined is null && FencedHandlers.FindInOtherContext(context) is not null,
         });
         if (steps.HasFlag(FenceSteps.CheckGuard))
         {
@@ -42,26 +42,26 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
             joined?.ThrowIfFailed();
         }
 
-        if (steps.HasFlag(FenceSteps.RefuseBeside))
-            FencedHandlers.ThrowIfBeside(context, result.Transaction);
-        if (steps.HasFlag(FenceSteps.WarnOfSqlBeside))
+        if (steps.HasFlag(FenceSteps.RejectOutsideFencedTransaction))
+            FencedHandlers.ThrowIfOutsideFencedTransaction(context, result.Transaction);
+        if (steps.HasFlag(FenceSteps.WarnOfSqlOutsideFencedTransaction))
             RunningRequest.Innermost?.WarnOnce(FencingLog.RawSqlBeside, context.GetType().Name);
         if (steps.HasFlag(FenceSteps.CheckWrite))
             watch!.Writes.BeforeCommand(source, result.CommandText);
 
         // The history starts with the first command, because entities can be loaded before any guard runs.
         if (state.KeepsHistory && source is not (CommandSource.Migrations or CommandSource.Scaffolding))
-            state.History.NoteCommand(eventData.CommandId, source, result.CommandText, ignoresFilters);
+            state.History.OnCommand(eventData.CommandId, source, result.CommandText, ignoresFilters);
         return result;
     }
 
     public InterceptionResult DataReaderDisposing(DbCommand command, DataReaderDisposingEventData eventData, InterceptionResult result)
     {
-        ContextState.Find(eventData.Context)?.NoteRead(eventData.CommandId);
+        ContextState.Find(eventData.Context)?.OnResultsRead(eventData.CommandId);
         return result;
     }
 
-    public void SaveChangesCanceled(DbContextEventData eventData) => WatchOf(eventData)?.Writes.NoteSaveStopped();
+    public void SaveChangesCanceled(DbContextEventData eventData) => FindWatch(eventData)?.Writes.OnSaveInterrupted();
 
     public Task SaveChangesCanceledAsync(DbContextEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -70,7 +70,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
     }
 
     public void RolledBackToSavepoint(DbTransaction transaction, TransactionEventData eventData) =>
-        WatchOf(eventData)?.Writes.NoteSaveWhole();
+        FindWatch(eventData)?.Writes.OnSaveRolledBack();
 
     public Task RolledBackToSavepointAsync(DbTransaction transaction, TransactionEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -79,7 +79,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
     }
 
     public void CommandFailed(DbCommand command, CommandErrorEventData eventData) =>
-        (WatchOf(eventData) ?? FencedHandlers.JoinedBy(eventData.Context, command.Transaction))?.NoteError();
+        (FindWatch(eventData) ?? FencedHandlers.FindJoined(eventData.Context, command.Transaction))?.OnError();
 
     public Task CommandFailedAsync(DbCommand command, CommandErrorEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -90,8 +90,8 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
     // Reject the save here. If its command were rejected instead, EF Core would throw a DbUpdateException, which handlers often treat as a duplicate key.
     public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
     {
-        if (eventData.Context is { } context && FencedHandlers.Any && WatchOf(eventData) is not { HasHandler: true } && context.ChangeTracker.HasChanges())
-            FencedHandlers.ThrowIfBeside(context, context.Database.CurrentTransaction?.GetDbTransaction());
+        if (eventData.Context is { } context && FencedHandlers.Any && FindWatch(eventData) is not { HasHandler: true } && context.ChangeTracker.HasChanges())
+            FencedHandlers.ThrowIfOutsideFencedTransaction(context, context.Database.CurrentTransaction?.GetDbTransaction());
         return result;
     }
 
@@ -103,7 +103,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
     public InterceptionResult<DbTransaction> TransactionStarting(
         DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result)
     {
-        FencedHandlers.ThrowIfBeside(eventData.Context, transaction: null);
+        FencedHandlers.ThrowIfOutsideFencedTransaction(eventData.Context, transaction: null);
         return result;
     }
 
@@ -112,5 +112,5 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         CancellationToken cancellationToken = default) =>
         new(TransactionStarting(connection, eventData, result));
 
-    private static TransactionWatch? WatchOf(DbContextEventData eventData) => ContextState.Find(eventData.Context)?.Watch;
+    private static TransactionWatch? FindWatch(DbContextEventData eventData) => ContextState.Find(eventData.Context)?.Watch;
 }

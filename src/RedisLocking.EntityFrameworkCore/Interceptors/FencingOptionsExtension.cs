@@ -24,26 +24,26 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
     public DbContextOptionsExtensionInfo Info => new ExtensionInfo(this);
 
     // Set in Validate, because the provider can be configured after this extension. EF Core validates the final options before it builds the services.
-    private bool IsLeftAlone { get; set; }
+    private bool IsDisabled { get; set; }
 
     /// <summary>Adds the extension to the options. The settings of a previous call are preserved unless this call also sets them.</summary>
     public static void AddTo(DbContextOptionsBuilder options, DbContextFencingOptions added, bool isInTest = false)
     {
-        var earlier = options.Options.FindExtension<FencingOptionsExtension>();
+        var previous = options.Options.FindExtension<FencingOptionsExtension>();
         var settings = new DbContextFencingOptions
         {
-            IdleLimit = added.IdleLimit ?? earlier?.Settings.IdleLimit,
-            GuardOwnTransactions = added.GuardOwnTransactions || earlier is { Settings.GuardOwnTransactions: true },
-            IsRecommended = added.IsRecommended || earlier is { Settings.IsRecommended: true },
-            GuardUsage = earlier is null ? added.GuardUsage : null,
+            IdleLimit = added.IdleLimit ?? previous?.Settings.IdleLimit,
+            GuardOwnTransactions = added.GuardOwnTransactions || previous is { Settings.GuardOwnTransactions: true },
+            IsRecommended = added.IsRecommended || previous is { Settings.IsRecommended: true },
+            GuardUsage = previous is null ? added.GuardUsage : null,
         };
         ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(
-            new FencingOptionsExtension(settings, isInTest || earlier is { IsInTest: true }));
+            new FencingOptionsExtension(settings, isInTest || previous is { IsInTest: true }));
     }
 
     public void ApplyServices(IServiceCollection services)
     {
-        if (IsLeftAlone)
+        if (IsDisabled)
             return;
         if (settings.IsRecommended)
             services.AddScoped<IConventionSetPlugin, LockingTablesConvention>();
@@ -55,13 +55,13 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
         PendingChangeListener.AddTo(services);
         if (settings.GuardOwnTransactions)
         {
-            services.AddScoped<ConnectionOpens>().AddScoped<IConcurrencyDetector>(static scope => scope.GetRequiredService<ConnectionOpens>());
-            services.AddSingleton<IInterceptor, OwnConnectionInterceptor>();
-            services.AddSingleton<IInterceptor, OwnTransactionInterceptor>();
-            services.AddSingleton<IInterceptor, OwnCommandInterceptor>();
+            services.AddScoped<ConnectionOpenTracker>().AddScoped<IConcurrencyDetector>(static scope => scope.GetRequiredService<ConnectionOpenTracker>());
+            services.AddSingleton<IInterceptor, AutomaticFenceConnectionInterceptor>();
+            services.AddSingleton<IInterceptor, AutomaticFenceTransactionInterceptor>();
+            services.AddSingleton<IInterceptor, AutomaticFenceCommandInterceptor>();
         }
 
-        if (services.LastOrDefault(service => service.ServiceType == typeof(IDbContextTransactionManager) && IsForeign(service)) is { } other)
+        if (services.LastOrDefault(service => service.ServiceType == typeof(IDbContextTransactionManager) && IsFromOtherLibrary(service)) is { } other)
             services.AddSingleton(new ReplacedManager($"{other.ImplementationType ?? other.ImplementationFactory?.Method.DeclaringType}"));
         services.RemoveAll<IDbContextTransactionManager>().AddScoped<IDbContextTransactionManager, FencingTransactionManager>();
     }
@@ -69,13 +69,13 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
     public void Validate(IDbContextOptions options)
     {
         var provider = options.Extensions.FirstOrDefault(extension => extension.Info.IsDatabaseProvider)?.GetType().Assembly.GetName().Name;
-        IsLeftAlone = isInTest && DatabaseProvider.Find(provider) is null;
-        if (provider is not null && !IsLeftAlone)
-            _ = DatabaseProvider.Named(provider);
+        IsDisabled = isInTest && DatabaseProvider.Find(provider) is null;
+        if (provider is not null && !IsDisabled)
+            _ = DatabaseProvider.Get(provider);
     }
 
     // EF Core's default registration is a factory that returns the connection.
-    private static bool IsForeign(ServiceDescriptor manager) =>
+    private static bool IsFromOtherLibrary(ServiceDescriptor manager) =>
         manager.ImplementationType is not null || manager.ImplementationFactory?.Method.DeclaringType?.Assembly != typeof(IRelationalConnection).Assembly;
 
     /// <summary>Informs the startup check that fencing has replaced another library's transaction manager.</summary>

@@ -50,7 +50,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
     public void AppendCommit() => command.CommandText += "\n;COMMIT";
 
     /// <summary>Discards the transaction, so that the command runs without it.</summary>
-    public Task GiveUpAsync()
+    public Task DiscardAsync()
     {
         command.Transaction = null;
         Guarded.End();
@@ -70,7 +70,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
                 await local.CommitAsync(CancellationToken.None).ConfigureAwait(false);
             Guarded.HasCommitted = !hasFailed;
         }
-        catch (Exception failure) when (hasFailed && SqlSession.IsFailureOfConnection(failure))
+        catch (Exception failure) when (hasFailed && SqlSession.IsConnectionFailure(failure))
         {
             // The database has rolled back, or the connection is lost.
         }
@@ -86,7 +86,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
         {
             await local.DisposeAsync().ConfigureAwait(false);
         }
-        catch (Exception failure) when (SqlSession.IsFailureOfConnection(failure))
+        catch (Exception failure) when (SqlSession.IsConnectionFailure(failure))
         {
             // The rollback has failed. The server rolls back when the connection closes.
         }

@@ -14,7 +14,7 @@ internal sealed partial class ContextFence
     private GuardedTransaction? _hiddenOfSave;
 
     /// <summary>Whether a command has nothing to check: there's no lease, no transaction, and no change that was made under a lock.</summary>
-    private bool IsIdle => RunningRequest.Innermost is null && _hidden is null && !_tracked.HasUnsaved && Current() is null;
+    private bool IsIdle => RunningRequest.Innermost is null && _hidden is null && !_tracked.HasUnsaved && GetCurrentTransaction() is null;
 
     /// <summary>Handles a command of a request without a lock, and allocates nothing for it. Returns false if the command might need the fence.</summary>
     public bool TrySkipCommand(CommandSource source)
@@ -33,11 +33,11 @@ internal sealed partial class ContextFence
     /// <summary>Completes the facts of a command whose connection is open, and returns them together with the locks that the command runs under.</summary>
     public async ValueTask<(CommandFacts Facts, List<HeldLock> Locks)> DescribeAsync(DbCommand command, CommandFacts facts, bool isHandedOut)
     {
-        var locks = HeldLock.OfFlow();
-        var transaction = Current();
+        var locks = HeldLock.FromCurrentFlow();
+        var transaction = GetCurrentTransaction();
         OnCommand(locks, facts.Source);
         if (facts.Source == CommandSource.SaveChanges)
-            locks.AddRange(_tracked.OfUnsaved());
+            locks.AddRange(_tracked.GetLocksOfUnsavedChanges());
 
         await EndFinishedCommandAsync().ConfigureAwait(false);
         if (_hidden is not null)
@@ -74,7 +74,7 @@ internal sealed partial class ContextFence
 
         if (steps.HasFlag(FenceSteps.WarnOfOldEntities) && _tracked.FindModifiedOldEntity() is { } entity)
             FenceWarnings.OnSaveOfOldEntity(entity);
-        if (steps.HasFlag(FenceSteps.NoteRead))
+        if (steps.HasFlag(FenceSteps.TrackRead))
             Warnings.BeforeUnfencedRead(_transaction);
         Warnings.BeforeCommand(locks, transaction, steps);
 
@@ -89,7 +89,7 @@ internal sealed partial class ContextFence
         if (steps.HasFlag(FenceSteps.LockRow))
             await _checker.CheckAsync(transaction!.Locks, RowCheck.Lock(transaction, effect), cancellationToken).ConfigureAwait(false);
 
-        if (steps.HasFlag(FenceSteps.NoteWrite))
+        if (steps.HasFlag(FenceSteps.TrackWrite))
         {
             transaction?.Effect = effect;
             locks.ForEach(held => held.WrittenIn = transaction);
@@ -99,11 +99,11 @@ internal sealed partial class ContextFence
         TrackEffect(facts, locks);
         if (steps.HasFlag(FenceSteps.ForgetHeld))
             transaction!.ForgetHeld();
-        if (steps.HasFlag(FenceSteps.ForgetPlace))
-            ForgetPlace();
+        if (steps.HasFlag(FenceSteps.ForgetSchema))
+            OnSchemaMayHaveChanged();
     }
 
-    public void NoteReader(DbCommand command, DbDataReader reader)
+    public void OnReaderOpened(DbCommand command, DbDataReader reader)
     {
         if (_hidden?.Command == command)
             _hidden.Reader = reader;
@@ -126,7 +126,7 @@ internal sealed partial class ContextFence
 
         try
         {
-            var session = hidden.Guarded.SessionOn(connection.DbConnection);
+            var session = hidden.Guarded.FindSession(connection.DbConnection);
             if (hidden.IsRaw && !hasFailed && !await IsStillOpenAsync(session, CancellationToken.None).ConfigureAwait(false))
                 Warnings.OnUnguardedSql();
         }
@@ -138,12 +138,12 @@ internal sealed partial class ContextFence
 
     private void OnCommand(IReadOnlyList<HeldLock> locks, CommandSource source)
     {
-        if (_tracked.NoteCommand(locks, source) is { } completedRequest)
+        if (_tracked.OnCommand(locks, source) is { } completedRequest)
             Warnings.OnWriteAfterRequest(completedRequest);
 
         Opens.IsExpected = false;
         if (source == CommandSource.Migrations)
-            Opens.IsOfApplication = false;
+            Opens.IsOpenedByApplication = false;
     }
 
     private void TrackEffect(CommandFacts facts, List<HeldLock> locks)
@@ -169,7 +169,7 @@ internal sealed partial class ContextFence
 
     private TransactionKind GetKind(GuardedTransaction? transaction, bool isHandedOut)
     {
-        if (transaction?.SessionOn(connection.DbConnection) is null)
+        if (transaction?.FindSession(connection.DbConnection) is null)
             return TransactionKind.None;
         if (transaction.Local is null)
             return TransactionKind.OfScope;
@@ -181,7 +181,7 @@ internal sealed partial class ContextFence
         CommandSource.Migrations or CommandSource.Scaffolding or CommandSource.ValueGenerator => SqlEffect.Setting,
         CommandSource.SaveChanges or CommandSource.ExecuteUpdate or CommandSource.ExecuteDelete => SqlEffect.Write,
         CommandSource.LinqQuery when !facts.HasRawSql => SqlEffect.Read,
-        _ => _checker.Rows.EffectOf(command.CommandText),
+        _ => _checker.Rows.GetEffect(command.CommandText),
     };
 
     private Task<CheckResult> RecheckAsync(List<HeldLock> locks, SqlEffect effect, CancellationToken cancellationToken)
@@ -195,7 +195,7 @@ internal sealed partial class ContextFence
         DbCommand command, SqlEffect effect, FenceSteps steps, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         // A token is first recorded outside of the transaction, because the command might fail.
-        var unrecorded = locks.FindAll(held => !_checker.Rows.ClaimOf(held).IsRecorded);
+        var unrecorded = locks.FindAll(held => !_checker.Rows.GetClaim(held).IsRecorded);
         await _checker.CheckAsync(unrecorded, RowCheck.Record(transaction: null, effect), cancellationToken).ConfigureAwait(false);
 
         var hidden = await CommandTransaction.BeginAsync(command, cancellationToken).ConfigureAwait(false);
@@ -233,7 +233,7 @@ internal sealed partial class ContextFence
             if (result == CheckResult.Superseded)
             {
                 // A raw query can call a function that writes. In a read-only transaction, the database rejects that.
-                await _checker.Rows.MakeReadOnlyAsync(hidden.Guarded.SessionOn(connection.DbConnection)!, cancellationToken).ConfigureAwait(false);
+                await _checker.Rows.MakeReadOnlyAsync(hidden.Guarded.FindSession(connection.DbConnection)!, cancellationToken).ConfigureAwait(false);
                 hidden.WriteRejection = _checker.Rows.CreateRejection(locks.First(held => !hidden.Guarded.Holds(held)));
             }
 
@@ -243,14 +243,14 @@ internal sealed partial class ContextFence
         finally
         {
             if (!usesTransaction)
-                await hidden.GiveUpAsync().ConfigureAwait(false);
+                await hidden.DiscardAsync().ConfigureAwait(false);
         }
     }
 
     // After a deadlock or an implicit commit, MySQL would autocommit each later write. A new transaction subjects them to the check again.
     private async Task ReopenIfEndedAsync(GuardedTransaction transaction, CancellationToken cancellationToken)
     {
-        var session = transaction.SessionOn(connection.DbConnection)!;
+        var session = transaction.FindSession(connection.DbConnection)!;
         var isFenced = transaction is { Local: not null, Locks.Count: > 0, Rejection: null };
         if (!isFenced || await IsStillOpenAsync(session, cancellationToken).ConfigureAwait(false))
             return;

@@ -24,24 +24,24 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// <param name="idleLimit">The value of <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
 /// <param name="opens">Tracks whether EF Core or the application opens the connection.</param>
 /// <param name="interceptors">The application's interceptors, which can send SQL that bypasses EF Core.</param>
-internal sealed partial class ContextFence(IRelationalConnection connection, TimeSpan? idleLimit, ConnectionOpens opens, IInterceptor[] interceptors)
+internal sealed partial class ContextFence(IRelationalConnection connection, TimeSpan? idleLimit, ConnectionOpenTracker opens, IInterceptor[] interceptors)
 {
     private readonly FenceChecker _checker = new(connection, idleLimit, new FenceWarnings(connection.Context))
     {
         HasInterceptors = Array.Exists(interceptors, static interceptor => interceptor is IDbCommandInterceptor or IDbTransactionInterceptor),
     };
 
-    private readonly TrackedUnderLocks _tracked = new(connection.Context);
+    private readonly LockedEntityTracker _tracked = new(connection.Context);
     private GuardedTransaction? _transaction;
     private bool _hasSessionChanged;
 
-    public ConnectionOpens Opens => opens;
+    public ConnectionOpenTracker Opens => opens;
 
     /// <summary>Whether the fence has rolled the transaction back.</summary>
     public bool WasRejected => _transaction?.Rejection is not null;
 
     /// <summary>Gets whether a token must still be recorded in a single-writer database, where recording waits for any transaction that writes.</summary>
-    public bool NeedsTheWriter => FindUnrecorded().Count > 0 && _checker.Rows.Provider.HasOneWriter;
+    public bool NeedsWriteLock => FindUnrecorded().Count > 0 && _checker.Rows.Provider.HasOneWriter;
 
     private DbContext Context => connection.Context;
 
@@ -53,14 +53,14 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     /// </summary>
     public bool CanRecordBefore(System.Transactions.Transaction scope) =>
         !scope.Equals(_transaction?.Identity) && FindUnrecorded() is [_, ..]
-        && HeldLock.OfFlow().TrueForAll(held => held.Request.AmbientAtStart != scope && !held.HasRead && !held.WasRecorded);
+        && HeldLock.FromCurrentFlow().TrueForAll(held => held.Request.AmbientAtStart != scope && !held.HasRead && !held.WasRecorded);
 
     /// <summary>Records the tokens as the first query of a handler would. The connection must be open.</summary>
     /// <exception cref="LockLostException">A newer holder has recorded its token.</exception>
     public async Task RecordBeforeHandlerAsync(CancellationToken cancellationToken)
     {
         var locks = FindUnrecorded();
-        var transaction = Current();
+        var transaction = GetCurrentTransaction();
         if (transaction is not null)
             DependOn(transaction, locks);
 
@@ -74,7 +74,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     {
         try
         {
-            if (connection.DbConnection.State == ConnectionState.Open && FindUnrecorded() is [_, ..] locks && Current() is null)
+            if (connection.DbConnection.State == ConnectionState.Open && FindUnrecorded() is [_, ..] locks && GetCurrentTransaction() is null)
                 await _checker.CheckAsync(locks, RowCheck.Record(transaction: null, SqlEffect.Read), cancellationToken).ConfigureAwait(false);
         }
         catch (LockLostException)
@@ -87,7 +87,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     /// Call this when the connection has opened. The new session might use another schema, because it has lost the settings of the previous session or an
     /// interceptor has selected a tenant.
     /// </summary>
-    public void NoteOpened()
+    public void OnConnectionOpened()
     {
         if (_hasSessionChanged || Array.Exists(interceptors, static interceptor => interceptor is IDbConnectionInterceptor))
             _checker.Known.Clear();
@@ -109,7 +109,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
                 await _checker.CheckAsync(locks, inDriverEvent, CancellationToken.None).ConfigureAwait(false);
         }
 
-        NoteHandedOut(HeldLock.OfFlow());
+        MarkHandedOut(HeldLock.FromCurrentFlow());
     }
 
     /// <summary>
@@ -117,34 +117,34 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     /// </summary>
     public void WarnOfOpenConnection(RunningRequest? request)
     {
-        if (Opens.IsOfApplication && request is not null)
+        if (Opens.IsOpenedByApplication && request is not null)
             Warnings.OnConnectionOpenedByApplication(request);
     }
 
     /// <summary>Call this before a transaction begins. An interceptor might select another tenant for it.</summary>
-    public void NoteBegin()
+    public void OnTransactionStarting()
     {
         if (interceptors.OfType<IDbTransactionInterceptor>().Any())
             _checker.Known.Clear();
     }
 
     /// <summary>Call this when the context has a new transaction, so that requests that start inside that transaction can find it.</summary>
-    public void NoteTransaction() => Current();
+    public void OnTransactionStarted() => GetCurrentTransaction();
 
     /// <summary>Makes the commit of the open transaction depend on the locks of the current async flow.</summary>
-    public void NoteUse()
+    public void DependOnCurrentLocks()
     {
         if (connection.CurrentTransaction is not null)
-            DependOn(Current()!, HeldLock.OfFlow());
+            DependOn(GetCurrentTransaction()!, HeldLock.FromCurrentFlow());
     }
 
     /// <summary>Call this when a request starts inside the open transaction.</summary>
-    public void NoteStart(RunningRequest request)
+    public void OnRequestStarted(RunningRequest request)
     {
-        foreach (var held in HeldLock.Of(request))
+        foreach (var held in HeldLock.From(request))
         {
             held.IsNeededLater = true;
-            _transaction?.Inside.Enqueue(held);
+            _transaction?.InnerLocks.Enqueue(held);
             if (_transaction is { HasSnapshot: true } && held.Request == request)
                 Warnings.OnSnapshotBeforeLock(held);
         }
@@ -152,33 +152,33 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
 
     /// <summary>Call this when a request that has used the context completes. Returns whether the request leaves unsaved changes.</summary>
     /// <param name="request">The request that has completed.</param>
-    /// <param name="isOfScope">Whether the context belongs to the request's scope. Any other context might be in use on another thread.</param>
+    /// <param name="belongsToScope">Whether the context belongs to the request's scope. Any other context might be in use on another thread.</param>
     /// <param name="hasTransaction">Whether the application has a transaction open.</param>
-    public bool NoteEnd(RunningRequest request, bool isOfScope, bool hasTransaction)
+    public bool OnRequestCompleted(RunningRequest request, bool belongsToScope, bool hasTransaction)
     {
         WarnOfOpenConnection(request);
-        List<HeldLock> locks = [.. HeldLock.Of(request)];
+        List<HeldLock> locks = [.. HeldLock.From(request)];
 
         // The transaction of an enclosing [Fenced] handler already guards the changes that a nested fenced request leaves.
         var isStillGuarded = request.IsFenced && FencedHandlers.Covers(Context);
-        var hasUnsaved = isOfScope && locks.Count > 0 && !isStillGuarded && _tracked.NoteEnd(locks);
+        var hasUnsaved = belongsToScope && locks.Count > 0 && !isStillGuarded && _tracked.OnRequestCompleted(locks);
         if (hasUnsaved || hasTransaction || _transaction is { Local: null, IsOpen: true })
         {
             locks.ForEach(held => held.IsNeededLater = true);
             return hasUnsaved;
         }
 
-        if (!isOfScope && locks.Count > 0)
-            _tracked.NoteOutlived(request);
-        if (request.Around is null)
-            _tracked.NoteLastLockEnded();
+        if (!belongsToScope && locks.Count > 0)
+            _tracked.MarkOutlived(request);
+        if (request.Enclosing is null)
+            _tracked.OnOutermostRequestCompleted();
         return false;
     }
 
-    /// <inheritdoc cref="TrackedUnderLocks.OnAttached"/>
+    /// <inheritdoc cref="LockedEntityTracker.OnAttached"/>
     public void OnAttached(object entity) => _tracked.OnAttached(entity);
 
-    public void NoteSaved()
+    public void OnSaved()
     {
         _hiddenOfSave = null;
         _tracked.ForgetSaved();
@@ -193,14 +193,14 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     /// </summary>
     public async Task BeforeHandOutAsync()
     {
-        if (Current() is not { Rejection: null } transaction || !transaction.CollectLocks() || FencedHandlers.Covers(Context))
+        if (GetCurrentTransaction() is not { Rejection: null } transaction || !transaction.CollectLocks() || FencedHandlers.Covers(Context))
             return;
 
         // Skip the rows that are already locked. The application might request the transaction again while a reader is open, when no statement can be sent.
         transaction.Effect = SqlEffect.RawWrite;
         var check = RowCheck.Lock(transaction, SqlEffect.RawQuery) with { IsSynchronous = true };
         await _checker.CheckAsync(transaction.Locks.Where(held => !transaction.Holds(held)), check, CancellationToken.None).ConfigureAwait(false);
-        NoteHandedOut(transaction.Locks);
+        MarkHandedOut(transaction.Locks);
         foreach (var held in transaction.Locks)
             held.HasWritten = true;
     }
@@ -210,7 +210,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     /// <param name="cancellationToken">The cancellation token of the commit.</param>
     public async Task BeforeCommitAsync(bool isHandedOut, CancellationToken cancellationToken)
     {
-        if (Current() is not { } transaction || !transaction.CollectLocks())
+        if (GetCurrentTransaction() is not { } transaction || !transaction.CollectLocks())
             return;
 
         if (isHandedOut)
@@ -223,7 +223,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     /// <summary>Locks the rows again, because the rollback releases the row locks that were acquired after the savepoint.</summary>
     public Task AfterRollbackToSavepointAsync()
     {
-        if (Current() is not { Rejection: null } transaction || transaction.ForgetHeld() is not [_, ..] held)
+        if (GetCurrentTransaction() is not { Rejection: null } transaction || transaction.ForgetHeld() is not [_, ..] held)
             return Task.CompletedTask;
 
         _checker.Known.Clear();
@@ -262,19 +262,19 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         transaction.DependOn(locks);
     }
 
-    private GuardedTransaction? Current()
+    private GuardedTransaction? GetCurrentTransaction()
     {
-        var identity = (object?)connection.CurrentTransaction ?? EnlistedScope();
+        var identity = (object?)connection.CurrentTransaction ?? FindEnlistedScope();
         if (_transaction is not null && !_transaction.Identity.Equals(identity))
         {
             _transaction.End();
             _transaction = null;
         }
 
-        return identity is null ? null : _transaction ??= GuardedTransaction.Of(identity);
+        return identity is null ? null : _transaction ??= GuardedTransaction.Create(identity);
     }
 
-    private System.Transactions.Transaction? EnlistedScope()
+    private System.Transactions.Transaction? FindEnlistedScope()
     {
         if (connection is not ITransactionEnlistmentManager enlistment)
             return null;
@@ -286,19 +286,19 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         return enlistment.EnlistedTransaction ?? enlistment.CurrentAmbientTransaction;
     }
 
-    private List<HeldLock> FindUnrecorded() => HeldLock.OfFlow() is [_, ..] locks && !FencedHandlers.Covers(Context)
+    private List<HeldLock> FindUnrecorded() => HeldLock.FromCurrentFlow() is [_, ..] locks && !FencedHandlers.Covers(Context)
         ? locks.FindAll(held => _checker.Known.GetState(held, transaction: null) == RowState.Unknown)
         : [];
 
-    private void NoteHandedOut(IEnumerable<HeldLock> locks)
+    private void MarkHandedOut(IEnumerable<HeldLock> locks)
     {
         foreach (var held in locks)
             held.HasRead = true;
         _checker.WasHandedOut = true;
-        ForgetPlace();
+        OnSchemaMayHaveChanged();
     }
 
-    private void ForgetPlace()
+    private void OnSchemaMayHaveChanged()
     {
         _hasSessionChanged = true;
         _checker.Known.Clear();

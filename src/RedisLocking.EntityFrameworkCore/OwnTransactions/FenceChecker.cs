@@ -14,7 +14,7 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// <param name="warnings">The warnings of the context.</param>
 internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? idleLimit, FenceWarnings warnings)
 {
-    private bool _hasMetObstacle;
+    private bool _hasFoundObstacle;
 
     private enum Obstacle
     {
@@ -43,14 +43,14 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         if (check.Transaction?.Rejection is { } previous)
             throw new LockLostException(previous.Name, previous.Message, previous);
 
-        var transaction = check.Transaction?.SessionOn(connection.DbConnection);
+        var transaction = check.Transaction?.FindSession(connection.DbConnection);
         var hasTransactionEnded = check.Transaction is not null && transaction is null;
         if (hasTransactionEnded)
             return CheckResult.Passed;
 
         var session = transaction ?? new SqlSession(connection.DbConnection, check.EndedTransaction);
         session.CommandTimeout = connection.CommandTimeout;
-        session.Blocks = check.IsSynchronous;
+        session.IsSynchronous = check.IsSynchronous;
         HashSet<HeldLock> attempted = [];
         try
         {
@@ -107,7 +107,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
     private List<HeldLock> SelectPending(IEnumerable<HeldLock> locks, HashSet<HeldLock> attempted, RowCheck check) =>
     [
         .. locks.OrderBy(held => held.Claim.Name.Value, StringComparer.Ordinal).ThenByDescending(held => held.Claim.Token.Value)
-            .Select(held => Rows.Latest(held))
+            .Select(held => Rows.GetLatestSuccessor(held))
             .Where(held => !attempted.Contains(held) && check.Transaction?.HasReplaced(held) is not true)
             .Where(held => Known.GetState(held, check.Transaction) < check.Required)
             .DistinctBy(held => held.Claim.Name),
@@ -129,7 +129,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         }
 
         // Before a commit, an earlier check would already have met the obstacle.
-        if (check.IsCommitNext && !_hasMetObstacle)
+        if (check.IsCommitNext && !_hasFoundObstacle)
             return Obstacle.None;
 
         var (isReadOnly, lacksTable, sessionId) = await Rows.FindObstaclesAsync(session, cancellationToken).ConfigureAwait(false);
@@ -145,12 +145,12 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
     // No holder can have recorded a token in a database without the table. The request might be about to migrate that database.
     private CheckResult Skip(HashSet<HeldLock> locks, RowCheck check, Obstacle obstacle)
     {
-        _hasMetObstacle = true;
+        _hasFoundObstacle = true;
         foreach (var held in locks)
         {
             if (obstacle == Obstacle.MissingTable)
                 warnings.OnMissingTable(held, check.Effect);
-            else if (!check.Effect.Writes() && !Rows.ClaimOf(held).IsRecorded)
+            else if (!check.Effect.Writes() && !Rows.GetClaim(held).IsRecorded)
                 held.HasUnprotectedRead = true;
 
             // Later reads would meet the same obstacle. A commit still checks the row.

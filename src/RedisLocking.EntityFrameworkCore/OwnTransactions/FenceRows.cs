@@ -14,7 +14,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
     private const int MaxRecordAttempts = 3;
 
-    private readonly LockingTables _tables = LockingTables.Of(connection.Context);
+    private readonly LockingTables _tables = LockingTables.Get(connection.Context);
 
     public DatabaseProvider Provider => _tables.Provider;
 
@@ -36,21 +36,21 @@ internal sealed class FenceRows(IRelationalConnection connection)
     /// <summary>Returns whether an error means that a statement of the application has committed implicitly, as a schema change does on MySQL.</summary>
     public bool HasEndedUnnoticed(ArgumentException failure) => failure.InnerException is DbException cause && Database.IsOutsideOfTransaction(cause);
 
-    public DatabaseClaim ClaimOf(HeldLock held) => DatabaseClaim.Of(held.Lease, Connection, Table);
+    public LeaseFenceState GetClaim(HeldLock held) => LeaseFenceState.GetOrCreate(held.Lease, Connection, Table);
 
     /// <summary>
     /// Returns the most recent successor of a lease, whose token is checked instead of the lease's own. Returns the lease itself if it has no successor.
     /// </summary>
-    public HeldLock Latest(HeldLock held) => held.HasSuccessor && ClaimOf(held).Successor is { } successor ? Latest(HeldLock.Of(successor)) : held;
+    public HeldLock GetLatestSuccessor(HeldLock held) => held.HasSuccessor && GetClaim(held).Successor is { } successor ? GetLatestSuccessor(HeldLock.From(successor)) : held;
 
     /// <summary>
     /// Whether another transaction of the lease has written the row. That transaction blocks the next holder. A check of the row on
     /// this connection would wait for it too, and so deadlock the request.
     /// </summary>
-    public bool IsWrittenByOther(HeldLock held) => ClaimOf(held).HoldersBeside(Connection).Any(holder => holder.IsExclusive);
+    public bool IsWrittenByOther(HeldLock held) => GetClaim(held).GetOtherHolders(Connection).Any(holder => holder.IsExclusive);
 
     /// <summary>Whether a transaction of the lease on another connection has locked the row in any mode.</summary>
-    public bool IsLockedByOther(HeldLock held) => ClaimOf(held).HoldersBeside(Connection).Any();
+    public bool IsLockedByOther(HeldLock held) => GetClaim(held).GetOtherHolders(Connection).Any();
 
     /// <summary>Returns the locks for which the database server confirms <see cref="IsWrittenByOther"/>.</summary>
     /// <exception cref="LockLostException">The database server has terminated the other transaction.</exception>
@@ -59,7 +59,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
         List<HeldLock> found = [];
         foreach (var held in locks.Where(IsWrittenByOther))
         {
-            var holders = await ClaimOf(held).ConfirmHoldersBesideAsync(session, Table, held.Claim.Name, cancellationToken).ConfigureAwait(false);
+            var holders = await GetClaim(held).ConfirmOtherHoldersAsync(session, Table, held.Claim.Name, cancellationToken).ConfigureAwait(false);
             if (holders.Exists(holder => holder.IsExclusive))
                 found.Add(held);
         }
@@ -77,9 +77,9 @@ internal sealed class FenceRows(IRelationalConnection connection)
         return Provider.SnapshotLevels.Contains(hasDefaultLevel ? IsolationLevel.Unspecified : transaction.IsolationLevel);
     }
 
-    public SqlEffect EffectOf(string sql) => RawSql.EffectOf(sql, Database);
+    public SqlEffect GetEffect(string sql) => RawSql.GetEffect(sql, Database);
 
-    public LockLostException CreateRejection(HeldLock held) => held.Claim.Refusal(Table);
+    public LockLostException CreateRejection(HeldLock held) => held.Claim.CreateRejection(Table);
 
     /// <summary>Whether the row has a newer token. The query waits for no transaction.</summary>
     public async Task<bool> HasNewerTokenAsync(SqlSession session, HeldLock held, CancellationToken cancellationToken) =>
@@ -101,12 +101,12 @@ internal sealed class FenceRows(IRelationalConnection connection)
     public async Task<HeldLock?> RecordAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         foreach (var held in locks)
-            await SucceedEndedAsync(held, session, cancellationToken).ConfigureAwait(false);
+            await LinkPreviousLeasesAsync(held, session, cancellationToken).ConfigureAwait(false);
         if (session is not FencedTransaction transaction)
             return await RecordWithAutocommitAsync(session, locks, cancellationToken).ConfigureAwait(false);
 
-        var refused = await _tables.Fence.FindRefusedAsync(transaction, [.. locks.Select(held => held.Claim)], cancellationToken).ConfigureAwait(false);
-        return locks.Find(held => held.Claim == refused);
+        var rejected = await _tables.Fence.FindRejectedAsync(transaction, [.. locks.Select(held => held.Claim)], cancellationToken).ConfigureAwait(false);
+        return locks.Find(held => held.Claim == rejected);
     }
 
     public async Task<IAsyncDisposable> LimitIdleTimeAsync(FencedTransaction session, TimeSpan limit, CancellationToken cancellationToken)
@@ -159,7 +159,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
         {
             try
             {
-                var superseded = await FindMissingAsync(session, Database.Alone(Database.Guard), locks, cancellationToken).ConfigureAwait(false);
+                var superseded = await FindMissingAsync(session, Database.WithAutocommit(Database.Guard), locks, cancellationToken).ConfigureAwait(false);
                 return superseded.FirstOrDefault();
             }
             catch (DbException failure) when (attempt < MaxRecordAttempts && Database.IsConflict(failure))
@@ -171,12 +171,12 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
     // Makes this lease the successor of the previous leases of its scope, unless another holder has recorded a newer token in between. A lease whose token
     // was never recorded hasn't read anything, so it can't have seen stale data and needs no check.
-    private async Task SucceedEndedAsync(HeldLock held, SqlSession session, CancellationToken cancellationToken)
+    private async Task LinkPreviousLeasesAsync(HeldLock held, SqlSession session, CancellationToken cancellationToken)
     {
-        foreach (var ended in held.Earlier.Where(ended => Latest(ended) == ended))
+        foreach (var ended in held.PreviousLeases.Where(ended => GetLatestSuccessor(ended) == ended))
         {
             if (!ended.WasRecorded || await FindMissingAsync(session, Database.ShareLaterRow, [ended], cancellationToken).ConfigureAwait(false) is [_])
-                ClaimOf(ended).Successor = held.Lease;
+                GetClaim(ended).Successor = held.Lease;
         }
     }
 

@@ -29,7 +29,7 @@ internal sealed class FenceWarnings(DbContext context)
             RunningRequest.Innermost?.WarnOnce(FencingLog.ManyHolders, ContextName);
         if (steps.HasFlag(FenceSteps.WarnOfUnguardedSql))
             OnUnguardedSql();
-        if (!steps.HasFlag(FenceSteps.NoteWrite))
+        if (!steps.HasFlag(FenceSteps.TrackWrite))
             return;
 
         // A pause between two commits can leave the first without the second.
@@ -60,7 +60,7 @@ internal sealed class FenceWarnings(DbContext context)
 
     public void OnConnectionOpenedByApplication(RunningRequest request)
     {
-        if (!request.IsFenced && HeldLock.Of(request).Any())
+        if (!request.IsFenced && HeldLock.From(request).Any())
             request.WarnOnce(FencingLog.ConnectionOpened, ContextName);
     }
 

@@ -28,7 +28,7 @@ internal sealed class GuardedTransaction(object identity)
     public HashSet<HeldLock> Locks { get; } = [];
 
     /// <summary>Gets the locks of all requests that have started inside the transaction. These requests can run in parallel.</summary>
-    public ConcurrentQueue<HeldLock> Inside { get; } = new();
+    public ConcurrentQueue<HeldLock> InnerLocks { get; } = new();
 
     /// <summary>The reason why the transaction can commit nothing.</summary>
     public LockLostException? Rejection { get; set; }
@@ -61,7 +61,7 @@ internal sealed class GuardedTransaction(object identity)
     public IAsyncDisposable? IdleLimit { get; set; }
 
     public bool IsOpen =>
-        Local is null ? ScopeTransaction.StatusOf((Transaction)identity) == TransactionStatus.Active : !_hasEnded && LocalTransaction.Find(Local) is not null;
+        Local is null ? ScopeTransaction.GetStatus((Transaction)identity) == TransactionStatus.Active : !_hasEnded && LocalTransaction.Find(Local) is not null;
 
     /// <summary>Read this only while the transaction is open. Otherwise, SqlClient throws on the next rollback.</summary>
     public IsolationLevel IsolationLevel => Local?.IsolationLevel ?? ((Transaction)identity).IsolationLevel switch
@@ -75,11 +75,11 @@ internal sealed class GuardedTransaction(object identity)
     /// <inheritdoc cref="IsolationLevel"/>
     public bool HasRepeatableReads => IsolationLevel >= IsolationLevel.RepeatableRead;
 
-    public static GuardedTransaction Of(object identity)
+    public static GuardedTransaction Create(object identity)
     {
         var transaction = new GuardedTransaction(identity);
         if (identity is Transaction scope)
-            scope.TransactionCompleted += (_, ended) => transaction.HasCommitted = ScopeTransaction.StatusOf(ended.Transaction!) == TransactionStatus.Committed;
+            scope.TransactionCompleted += (_, ended) => transaction.HasCommitted = ScopeTransaction.GetStatus(ended.Transaction!) == TransactionStatus.Committed;
         return transaction;
     }
 
@@ -99,7 +99,7 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>Adds the locks of inner requests whose tokens any context has recorded, and returns whether the commit depends on any lock.</summary>
     public bool CollectLocks()
     {
-        DependOn(Inside.Where(held => held.WasRecorded));
+        DependOn(InnerLocks.Where(held => held.WasRecorded));
         return Locks.Count > 0;
     }
 
@@ -120,10 +120,10 @@ internal sealed class GuardedTransaction(object identity)
     }
 
     /// <summary>Creates the record through which other transactions of the same lease detect that this one has locked the row.</summary>
-    public RowHolder AsHolderOf(HeldLock held, DbConnection connection, bool isExclusive) =>
+    public RowHolder CreateRowHolder(HeldLock held, DbConnection connection, bool isExclusive) =>
         new(connection, () => IsOpen && Holds(held), isExclusive, IsAutomatic: true, Session);
 
-    public void NoteHeld(HeldLock held)
+    public void MarkHeld(HeldLock held)
     {
         lock (_held)
             _held.Add(held);
@@ -153,6 +153,6 @@ internal sealed class GuardedTransaction(object identity)
     public void End() => _hasEnded = true;
 
     /// <summary>Returns null if the driver knows that the transaction has ended.</summary>
-    public FencedTransaction? SessionOn(DbConnection connection) =>
+    public FencedTransaction? FindSession(DbConnection connection) =>
         Local is null ? ScopeTransaction.Joined(connection, (Transaction)identity) : LocalTransaction.Find(Local);
 }

@@ -24,10 +24,10 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         var pending = await ExcludeLockedByOtherTransactionAsync(locks, cancellationToken).ConfigureAwait(false);
 
         // SQLite has one writer, so recording any token would wait for that other transaction too.
-        var wouldWaitForItself = Rows.Provider.HasOneWriter && !check.LocksRows && HeldLock.OfFlow().Exists(Rows.IsWrittenByOther);
+        var wouldWaitForItself = Rows.Provider.HasOneWriter && !check.LocksRows && HeldLock.FromCurrentFlow().Exists(Rows.IsWrittenByOther);
         if (wouldWaitForItself)
         {
-            pending.ForEach(held => held.HasUnprotectedRead |= !Rows.ClaimOf(held).IsRecorded);
+            pending.ForEach(held => held.HasUnprotectedRead |= !Rows.GetClaim(held).IsRecorded);
             return;
         }
 
@@ -106,7 +106,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         {
             held.HasUnprotectedRead |= lostRecords.Contains(held);
             held.RecordedIn = check.Transaction;
-            Rows.ClaimOf(held).IsRecorded = true;
+            Rows.GetClaim(held).IsRecorded = true;
             OnPassed(held, check.Transaction is null ? RowState.Recorded : RowState.Updated, hasRecorded: true);
         }
     }
@@ -138,16 +138,16 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
             return;
 
         var transaction = check.Transaction!;
-        transaction.NoteHeld(held);
+        transaction.MarkHeld(held);
         if (!check.IsCommitNext)
         {
-            Rows.ClaimOf(held).Add(transaction.AsHolderOf(held, session.Connection, isExclusive: hasRecorded));
+            Rows.GetClaim(held).Add(transaction.CreateRowHolder(held, session.Connection, isExclusive: hasRecorded));
         }
         else if (state == RowState.Updated && checker.HasInterceptors)
         {
             // An interceptor might write through another context before the commit, and must not wait for this row. SqlFence still waits for it,
             // because its transaction could outlast this one.
-            Rows.ClaimOf(held).Add(transaction.AsHolderOf(held, session.Connection, isExclusive: true) with { IsAutomatic = false });
+            Rows.GetClaim(held).Add(transaction.CreateRowHolder(held, session.Connection, isExclusive: true) with { IsAutomatic = false });
         }
     }
 
@@ -160,7 +160,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
             return held.WasRecorded;
 
         var wasRolledBack = held.RecordedIn is { IsOpen: false, HasCommitted: false };
-        return Rows.ClaimOf(held).IsRecorded && (check.Effect.Writes() || wasRolledBack);
+        return Rows.GetClaim(held).IsRecorded && (check.Effect.Writes() || wasRolledBack);
     }
 
     private async Task LimitIdleTimeAsync(FencedTransaction transaction, HeldLock held, CancellationToken cancellationToken)
@@ -168,7 +168,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         // MySQL's limit remains on the connection, and can only be removed after a commit that EF Core sends.
         var appliesEarly = checker.IdleLimit is not null && !Rows.Provider.HasSessionIdleLimit;
         var isDue = (check.IsCommitNext || appliesEarly) && check.Transaction!.IdleLimit is null;
-        if (isDue && DbContextFencingOptions.LimitFor(held.Lease, checker.IdleLimit) is { } limit)
+        if (isDue && DbContextFencingOptions.GetIdleLimit(held.Lease, checker.IdleLimit) is { } limit)
             check.Transaction!.IdleLimit = await Rows.LimitIdleTimeAsync(transaction, limit, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -24,14 +24,14 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     void IFencedWork.CheckSetUp(IServiceProvider services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        if (RegistrationIn(services) is { } registration)
+        if (FindRegistration(services) is { } registration)
             services.GetRequiredService<StartupChecks>().CheckFencedHandler(registration);
     }
 
     void IFencedWork.CheckAnswerStore(IServiceProvider services, IAnswerStore answers)
     {
         ArgumentNullException.ThrowIfNull(answers);
-        if (answers is not ContextAnswerStore<TContext>)
+        if (answers is not DbContextResponseStore<TContext>)
         {
             throw new InvalidOperationException(
                 $"An [Idempotent] endpoint that is [Fenced<{Name}>] commits its response in the database of {Name}, "
@@ -45,12 +45,12 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(work);
-        var registration = RegistrationIn(services);
+        var registration = FindRegistration(services);
         if (registration is null || registration.IsOff(services))
             return work(new NoTransaction(services));
 
         // The handler wouldn't get the transient instance that has the transaction. Its own instances are fenced individually, as error 126 reports.
-        var fencesEachSave = registration.Options.GuardOwnTransactions && registration.IsTransient(services) && HeldLock.OfFlow().Count > 0;
+        var fencesEachSave = registration.Options.GuardOwnTransactions && registration.IsTransient(services) && HeldLock.FromCurrentFlow().Count > 0;
         if (fencesEachSave)
             return work(new NoTransaction(services));
 
@@ -58,7 +58,7 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     }
 
     // Returns null in a test without a host, which therefore hasn't called AddFence.
-    private static FencingRegistration<TContext>? RegistrationIn(IServiceProvider services) =>
+    private static FencingRegistration<TContext>? FindRegistration(IServiceProvider services) =>
         services.GetService<FencingRegistration<TContext>>() ?? (TestHost.SkipsHost(services) ? null : throw new InvalidOperationException(
             $"[Fenced<{Name}>] needs a registration: call builder.AddFence<{Name}>() or services.AddFencing<{Name}>()."));
 }

@@ -20,13 +20,13 @@ namespace RedisLocking.EntityFrameworkCore.Requests;
 /// <param name="begun">The transaction, if the library began it for the handler.</param>
 /// <param name="outer">The transaction of the context, or null in a <c>TransactionScope</c>.</param>
 internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? begun, OuterTransaction? outer)
-    : IFencedTransaction, IAnswerMarker, IJoinsTransactions
+    : IFencedTransaction, IUnknownOutcomeMarker, IJoinsTransactions
 {
     private const string Savepoint = "fenced_handler", FailedTransaction = "25P02";
 
     private IDbContextTransaction? _joined;
-    private AnswerToKeep? _mark;
-    private bool _isProven;
+    private AnswerToKeep? _unknownOutcome;
+    private bool _isVerified;
 
     public bool HasCommitted { get; private set; }
 
@@ -36,20 +36,20 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 
     private string Name => Context.GetType().Name;
 
-    private bool IsProvenBySavepoint => begun is not null && watch.Tables.Provider.ReleasesSavepoints;
+    private bool IsVerifiedBySavepoint => begun is not null && watch.Tables.Provider.ReleasesSavepoints;
 
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         watch.ThrowIfFailed();
         watch.Writes.Begin(isBegunForHandler: begun is not null);
-        if (IsProvenBySavepoint)
+        if (IsVerifiedBySavepoint)
             await SetSavepointAsync(cancellationToken).ConfigureAwait(false);
         if (begun is not null || outer is null)
             return;
 
         // Save pending changes first. The guard would save them after the savepoint, where a failure of the handler would undo them.
         if (!watch.Passed.IsEmpty)
-            await ContextGuard.SaveEarlierChangesAsync(watch, "the guard of a fenced request", cancellationToken).ConfigureAwait(false);
+            await ContextGuard.SavePendingChangesAsync(watch, "the guard of a fenced request", cancellationToken).ConfigureAwait(false);
         await outer.CreateSavepointAsync(Savepoint, cancellationToken).ConfigureAwait(false);
         _joined = outer.Inner;
     }
@@ -60,28 +60,28 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         return ContextGuard.RunAsync(watch, lease, cancellationToken);
     }
 
-    public Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => OrFailAsync(async () =>
+    public Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => RunOrFailAsync(async () =>
     {
-        await FindRecordAsync(outcomeUnknown, cancellationToken).ConfigureAwait(false);
-        _mark = outcomeUnknown;
+        await WriteRecordAsync(outcomeUnknown, cancellationToken).ConfigureAwait(false);
+        _unknownOutcome = outcomeUnknown;
     });
 
-    public Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default) => OrFailAsync(async () =>
+    public Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default) => RunOrFailAsync(async () =>
     {
-        await ProveAsync().ConfigureAwait(false);
-        if (_mark is null)
-            await FindRecordAsync(answer, cancellationToken).ConfigureAwait(false);
-        await watch.Tables.AnswersOn(watch.Connection).KeepAsync(watch.Local!, answer, cancellationToken).ConfigureAwait(false);
-        _mark = null;
+        await VerifyStillOpenAsync().ConfigureAwait(false);
+        if (_unknownOutcome is null)
+            await WriteRecordAsync(answer, cancellationToken).ConfigureAwait(false);
+        await watch.Tables.CreateResponseStore(watch.Connection).KeepAsync(watch.Local!, answer, cancellationToken).ConfigureAwait(false);
+        _unknownOutcome = null;
     });
 
-    public Task CommitAsync() => OrFailAsync(async () =>
+    public Task CommitAsync() => RunOrFailAsync(async () =>
     {
         ThrowIfUnfinished();
-        var unsaved = TrackedEntities.Unsaved(Context).FindAll(entry => !watch.Saves.Abandoned.Contains(entry.Entity));
-        await ProveAsync().ConfigureAwait(false);
-        if (_mark is not null)
-            await BegunRecord.ClearAsync(watch, _mark).ConfigureAwait(false);
+        var unsaved = TrackedEntities.GetUnsaved(Context).FindAll(entry => !watch.Saves.Abandoned.Contains(entry.Entity));
+        await VerifyStillOpenAsync().ConfigureAwait(false);
+        if (_unknownOutcome is not null)
+            await PendingResponseRecord.ClearAsync(watch, _unknownOutcome).ConfigureAwait(false);
         watch.HasHandler = false;
         try
         {
@@ -108,7 +108,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         if (begun is not null)
             await DisposeAsync(begun).ConfigureAwait(false);
         else if (HasCommitted)
-            watch.Passed.NoteReleased(Savepoint);
+            watch.Passed.MarkReleased(Savepoint);
         else
             await LeaveJoinedAsync().ConfigureAwait(false);
     }
@@ -131,7 +131,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     private async Task LeaveJoinedAsync()
     {
         // The rollback undoes the handler's guards and saves. Changes from before the handler were saved before the savepoint.
-        watch.Passed.TakeAfter(Savepoint);
+        watch.Passed.RemoveAfter(Savepoint);
         watch.Saves.RollBackTo(Savepoint);
         try
         {
@@ -160,21 +160,21 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
             throw new InvalidOperationException($"A fenced handler has returned with a change that {Name} cannot save. {lost}");
     }
 
-    private Task FindRecordAsync(AnswerToKeep answer, CancellationToken cancellationToken) => begun is null
+    private Task WriteRecordAsync(AnswerToKeep answer, CancellationToken cancellationToken) => begun is null
         ? throw new InvalidOperationException(
             $"An [Idempotent] endpoint that is [Fenced<{Name}>] must commit before it responds, but a transaction was begun before it. "
             + "Remove that transaction, or begin it inside the handler.")
-        : BegunRecord.WriteAsync(watch, answer, cancellationToken);
+        : PendingResponseRecord.WriteAsync(watch, answer, cancellationToken);
 
     // Verifies that the transaction is still open. A command that bypassed EF Core might have ended it, and the commit would report no error. Releasing the
     // savepoint is sufficient proof, because only the transaction that was begun for the handler has it.
-    private async Task ProveAsync()
+    private async Task VerifyStillOpenAsync()
     {
-        if (_isProven)
+        if (_isVerified)
             return;
 
-        _isProven = true;
-        if (!IsProvenBySavepoint)
+        _isVerified = true;
+        if (!IsVerifiedBySavepoint)
         {
             if (watch.Tables.Provider.Probe is not null)
                 await watch.ProbeAsync().ConfigureAwait(false);
@@ -187,7 +187,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         }
         catch (DbException failure) when (!failure.IsTransient && watch.Connection.State == ConnectionState.Open)
         {
-            throw watch.RolledBack(failure);
+            throw watch.CreateEndedEarlyException(failure);
         }
     }
 
@@ -200,22 +200,22 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         ? watch.Local.ReleaseAsync(Savepoint, CancellationToken.None)
         : new SqlSession(watch.Connection, watch.Local).ExecuteAsync($"RELEASE SAVEPOINT {Savepoint}", [], CancellationToken.None);
 
-    private async Task OrFailAsync(Func<Task> act)
+    private async Task RunOrFailAsync(Func<Task> action)
     {
         watch.ThrowIfFailed();
         try
         {
-            await act().ConfigureAwait(false);
+            await action().ConfigureAwait(false);
         }
         catch (DbException failure) when (failure.SqlState == FailedTransaction)
         {
-            var rolledBack = watch.RolledBack(failure);
-            watch.Refuse(rolledBack);
+            var rolledBack = watch.CreateEndedEarlyException(failure);
+            watch.Reject(rolledBack);
             throw rolledBack;
         }
         catch (Exception failure)
         {
-            watch.Refuse(failure);
+            watch.Reject(failure);
             throw;
         }
     }

@@ -25,14 +25,14 @@ internal static class TransactionRunner
         DbContext context, TimeSpan? idleLimit, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken)
     {
         var state = ContextSetUp.Require(context);
-        var tables = LockingTables.Of(context);
+        var tables = LockingTables.Get(context);
         if (state.Watch is { HasHandler: true })
         {
             throw new InvalidOperationException(
                 $"Two fenced handlers use one {context.GetType().Name} at the same time. Give each a separate scope, and register the context as scoped.");
         }
 
-        var before = TrackedEntities.Objects(context.ChangeTracker.Entries());
+        var before = TrackedEntities.ToEntitySet(context.ChangeTracker.Entries());
         var begun = state.Transaction is null && Transaction.Current is null
             ? await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false)
             : null;
@@ -49,7 +49,7 @@ internal static class TransactionRunner
             var result = await request.RunAsync(async () =>
             {
                 await transaction.BeginAsync(cancellationToken).ConfigureAwait(false);
-                return await new RunOnce(context).ExecuteAsync(() => work(transaction)).ConfigureAwait(false);
+                return await new NoRetryExecutionStrategy(context).ExecuteAsync(() => work(transaction)).ConfigureAwait(false);
             }).ConfigureAwait(false);
             if (!transaction.HasCommitted && watch.Writes.Any)
                 RunningRequest.Innermost?.WarnOnce(FencingLog.WritesDiscarded, context.GetType().Name);
@@ -94,7 +94,7 @@ internal static class TransactionRunner
             if (only is { Count: 0 })
                 context.ChangeTracker.Clear();
             else
-                await new RunOnce(context).ExecuteAsync(() => TrackedEntities.ReloadAsync(history, only, CancellationToken.None)).ConfigureAwait(false);
+                await new NoRetryExecutionStrategy(context).ExecuteAsync(() => TrackedEntities.ReloadAsync(history, only, CancellationToken.None)).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not ObjectDisposedException)
         {

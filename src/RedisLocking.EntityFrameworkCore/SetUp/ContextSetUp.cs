@@ -13,17 +13,17 @@ internal static class ContextSetUp
     /// <exception cref="FencingSetUpException">The context ignores the fencing options, or has another transaction manager.</exception>
     public static ContextState Require(DbContext context, bool needsFence = false) => context.GetService<IDbContextTransactionManager>() switch
     {
-        IRelationalConnection or FencingTransactionManager when needsFence && ContextState.Of(context).Fence is null =>
-            throw IgnoresOptions(context, alternative: ""),
-        FencingTransactionManager => ContextState.Of(context),
-        IRelationalConnection => throw IgnoresOptions(context, ", or call UseFencing() where you build its options"),
+        IRelationalConnection or FencingTransactionManager when needsFence && ContextState.GetOrCreate(context).Fence is null =>
+            throw CreateOptionsIgnoredException(context, alternative: ""),
+        FencingTransactionManager => ContextState.GetOrCreate(context),
+        IRelationalConnection => throw CreateOptionsIgnoredException(context, ", or call UseFencing() where you build its options"),
         var other => throw new FencingSetUpException(
             $"Fencing needs its own transaction manager in {context.GetType().Name}, but ReplaceService or another library "
             + $"has registered {other.GetType().Name}. "
             + $"Remove that registration, or guard the transactions with {nameof(SqlFence)} instead of AddFence."),
     };
 
-    private static FencingSetUpException IgnoresOptions(DbContext context, string alternative) => new(
+    private static FencingSetUpException CreateOptionsIgnoredException(DbContext context, string alternative) => new(
         $"{context.GetType().Name} does not use the options that AddFence or AddFencing has configured. Give it a constructor that takes "
         + $"DbContextOptions<{context.GetType().Name}>{alternative}, and specify that type in the call, not its base class. "
         + "It cannot use a custom internal service provider, and no other registration may replace its options. In a test, call AddTestLocking.");

@@ -17,7 +17,7 @@ public static class FencingDbContextOptionsBuilderExtensions
     public static DbContextOptionsBuilder UseFencing(this DbContextOptionsBuilder options, TimeSpan? idleLimit = null)
     {
         ArgumentNullException.ThrowIfNull(options);
-        FencingOptionsExtension.AddTo(options, new DbContextFencingOptions { IdleLimit = DbContextFencingOptions.Checked(idleLimit) });
+        FencingOptionsExtension.AddTo(options, new DbContextFencingOptions { IdleLimit = DbContextFencingOptions.ValidateIdleLimit(idleLimit) });
         return options;
     }
 

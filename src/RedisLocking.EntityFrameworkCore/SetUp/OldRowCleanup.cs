@@ -13,7 +13,7 @@ namespace RedisLocking.EntityFrameworkCore.SetUp;
 /// <summary>The cleanup step of <see cref="DbContextFencingOptions.RemoveOldRows"/>.</summary>
 internal sealed class OldRowCleanup(FencingRegistration registration)
 {
-    private readonly FirstReport _needsRequest = new();
+    private readonly OnceFlag _needsRequest = new();
 
     /// <summary>Returns the number of removed rows.</summary>
     public async Task<long> RunAsync(IServiceProvider scope, FencingCleanupOptions options, CancellationToken cancellationToken)
@@ -23,12 +23,12 @@ internal sealed class OldRowCleanup(FencingRegistration registration)
         if (isDisabled || FindConnection(scope) is not { } connection)
             return 0;
 
-        var tables = LockingTables.Of(connection.Context);
+        var tables = LockingTables.Get(connection.Context);
         await connection.Context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             var fences = await tables.Fence.RemoveOldRowsAsync(connection.DbConnection, options.KeepFencesFor, cancellationToken).ConfigureAwait(false);
-            var responses = await tables.AnswersOn(connection.DbConnection).RemoveOldRowsAsync(cancellationToken).ConfigureAwait(false);
+            var responses = await tables.CreateResponseStore(connection.DbConnection).RemoveOldRowsAsync(cancellationToken).ConfigureAwait(false);
             return fences + responses;
         }
         catch (InvalidOperationException failure) when (registration.Options.GuardOwnTransactions && tables.IsMissingTable(failure))
@@ -51,7 +51,7 @@ internal sealed class OldRowCleanup(FencingRegistration registration)
         catch (Exception failure) when (failure is not (FencingSetUpException or OutOfMemoryException) && Outages.Find(failure) is null)
         {
             var logger = scope.GetRequiredService<ILoggerFactory>().CreateLogger(FencingLog.Category);
-            if (_needsRequest.TryTake())
+            if (_needsRequest.TrySet())
                 FencingLog.CleanupNeedsRequest(logger, registration.ContextType.Name, failure);
             return null;
         }

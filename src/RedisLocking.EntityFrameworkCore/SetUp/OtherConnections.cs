@@ -26,9 +26,9 @@ internal static class OtherConnections
     public static void Report(ILoggerFactory loggers, IReadOnlyList<FencedContextInfo> contexts)
     {
         var contextNames = string.Join(" and ", contexts.Select(context => context.Type.Name));
-        foreach (var assembly in contexts.SelectMany(context => AssembliesAround(context.Type)).Distinct())
+        foreach (var assembly in contexts.SelectMany(context => GetApplicationAssemblies(context.Type)).Distinct())
         {
-            var opener = AssemblyUses.Of(assembly)?.Openers.FirstOrDefault(opener => contexts.Any(context => CanReach(opener, context.Dialect)));
+            var opener = AssemblyUses.Get(assembly)?.Openers.FirstOrDefault(opener => contexts.Any(context => CanReach(opener, context.Dialect)));
             if (opener is not null)
                 FencingLog.OtherConnections(loggers.CreateLogger(Category), assembly.GetName().Name!, opener, contextNames);
         }
@@ -45,14 +45,14 @@ internal static class OtherConnections
     /// Returns the loaded assemblies that are projects of the application rather than packages. For a single-file application, only the entry assembly and
     /// the context's assembly are known.
     /// </summary>
-    public static IEnumerable<Assembly> AssembliesAround(Type context)
+    public static IEnumerable<Assembly> GetApplicationAssemblies(Type context)
     {
-        var projects = ProjectsIn((AppContext.GetData("APP_CONTEXT_DEPS_FILES") as string)?.Split(';')[0]);
+        var projects = ReadProjectNames((AppContext.GetData("APP_CONTEXT_DEPS_FILES") as string)?.Split(';')[0]);
         return AppDomain.CurrentDomain.GetAssemblies().Where(assembly => assembly == context.Assembly || assembly == Assembly.GetEntryAssembly()
             || (assembly.GetName().Name is { } name && projects.Contains(name) && !name.StartsWith(nameof(RedisLocking), StringComparison.Ordinal)));
     }
 
-    private static HashSet<string> ProjectsIn(string? dependencies)
+    private static HashSet<string> ReadProjectNames(string? dependencies)
     {
         try
         {

@@ -86,7 +86,7 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
             if (RelationalOptionsExtension.Extract(context.GetService<IDbContextOptions>()).Connection is not null)
                 return;
 
-            if (await LockingTables.Of(context).FindFenceTableErrorAsync(context.GetService<IRelationalConnection>(), cancellationToken)
+            if (await LockingTables.Get(context).FindFenceTableErrorAsync(context.GetService<IRelationalConnection>(), cancellationToken)
                 .ConfigureAwait(false) is { } error)
             {
                 FencingLog.MissingFenceTable(_logger, context.GetType().Name, error);
@@ -110,9 +110,9 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
             return null;
         }
 
-        var provider = DatabaseProvider.Named(context.Database.ProviderName);
+        var provider = DatabaseProvider.Get(context.Database.ProviderName);
         _ = ContextSetUp.Require(context, needsFence: registration.Options.GuardOwnTransactions);
-        var tables = LockingTables.Of(context);
+        var tables = LockingTables.Get(context);
         if (context.GetInfrastructure().GetService<FencingOptionsExtension.ReplacedManager>() is { } replaced)
             FencingLog.ManagerReplaced(_logger, replaced.Name, context.GetType().Name);
 

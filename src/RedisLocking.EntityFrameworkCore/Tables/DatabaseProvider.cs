@@ -102,11 +102,11 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
 
     /// <summary>Returns the description of an EF Core database provider.</summary>
     /// <param name="assembly">The name of the provider's assembly.</param>
-    public static DatabaseProvider Named(string? assembly) => Find(assembly) ?? throw new FencingSetUpException(
+    public static DatabaseProvider Get(string? assembly) => Find(assembly) ?? throw new FencingSetUpException(
         $"Fencing does not support the provider '{assembly}'. Use PostgreSQL, MySQL, MariaDB, SQL Server or SQLite. In a test, call AddTestLocking. "
         + $"For another relational database, guard its transactions with a {nameof(SqlFence)} that has your own {nameof(SqlFenceDialect)}.");
 
-    /// <inheritdoc cref="Named"/>
+    /// <inheritdoc cref="Get"/>
     public static DatabaseProvider? Find(string? assembly) => assembly switch
     {
         "Npgsql.EntityFrameworkCore.PostgreSQL" => PostgreSql,
@@ -118,7 +118,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
 }
 
 /// <summary>Describes the column types of the two tables in one database.</summary>
-internal sealed record ColumnTypes(string Key, string Token, string LeaseId, string Time, string Request, string Answer)
+internal sealed record ColumnTypes(string Key, string Token, string LeaseId, string Time, string Request, string Response)
 {
     public bool HasBinaryNames { get; init; }
 

@@ -12,18 +12,18 @@ namespace RedisLocking.EntityFrameworkCore.Tables;
 /// <summary>Provides the fence table and the response table of a model, with the names that its migrations use.</summary>
 internal sealed class LockingTables
 {
-    public const string FenceEntity = "RedisLocking.Fence", AnswerEntity = "RedisLocking.Answer";
+    public const string FenceEntity = "RedisLocking.Fence", ResponseEntity = "RedisLocking.Answer";
 
-    private static readonly ConditionalWeakTable<IModel, LockingTables> OfModel = [];
+    private static readonly ConditionalWeakTable<IModel, LockingTables> ByModel = [];
 
     private LockingTables(DbContext context)
     {
-        Provider = DatabaseProvider.Named(context.Database.ProviderName);
+        Provider = DatabaseProvider.Get(context.Database.ProviderName);
         var remedy = $"Add a migration to {context.GetType().Name} and apply it. If it is empty, call modelBuilder.AddLockingTables() in OnModelCreating. "
             + "EnsureCreated adds no table to a database that has any. Without migrations, run the SQL scripts in the package RedisLocking.Fencing.";
-        Fences = SqlTable.OfFences(NameOf(context, FenceEntity), Provider.Dialect, remedy);
+        Fences = SqlTable.ForFences(GetTableName(context, FenceEntity), Provider.Dialect, remedy);
         Fence = new SqlFence(Fences);
-        Answers = SqlTable.OfAnswers(NameOf(context, AnswerEntity), Provider.Dialect, remedy);
+        Responses = SqlTable.ForResponses(GetTableName(context, ResponseEntity), Provider.Dialect, remedy);
     }
 
     public DatabaseProvider Provider { get; }
@@ -32,18 +32,18 @@ internal sealed class LockingTables
 
     public SqlTable Fences { get; }
 
-    public SqlTable Answers { get; }
+    public SqlTable Responses { get; }
 
     /// <summary>Returns the tables of a context's model.</summary>
     /// <exception cref="InvalidOperationException">The provider is not supported, or the model lacks the tables.</exception>
-    public static LockingTables Of(DbContext context) => OfModel.GetOrAdd(context.Model, static (_, context) => new LockingTables(context), context);
+    public static LockingTables Get(DbContext context) => ByModel.GetOrAdd(context.Model, static (_, context) => new LockingTables(context), context);
 
-    public static bool AreIn(DbContext context) => context.Model.FindEntityType(FenceEntity) is not null;
+    public static bool AreInModel(DbContext context) => context.Model.FindEntityType(FenceEntity) is not null;
 
-    public SqlAnswerStore AnswersOn(DbConnection open) => new(open, Answers);
+    public SqlAnswerStore CreateResponseStore(DbConnection open) => new(open, Responses);
 
     /// <summary>Whether a statement has failed because its table is missing or has other columns.</summary>
-    public bool IsMissingTable(InvalidOperationException failure) => failure.InnerException is DbException cause && Fences.Database!.IsOtherTable(cause);
+    public bool IsMissingTable(InvalidOperationException failure) => failure.InnerException is DbException cause && Fences.Database!.IsMissingOrInvalidTable(cause);
 
     /// <summary>Queries the fence table. Returns an error message with its remedy, or null if the table is usable.</summary>
     public async Task<string?> FindFenceTableErrorAsync(IRelationalConnection connection, CancellationToken cancellationToken)
@@ -66,17 +66,17 @@ internal sealed class LockingTables
         }
     }
 
-    private static bool IsForeignAndRequired(IProperty property) =>
+    private static bool IsUnknownRequiredColumn(IProperty property) =>
         property is { IsNullable: false, ValueGenerated: ValueGenerated.Never }
         && property.Name is not ("resource" or "name" or "token" or "lease_id" or "guarded_at" or "request" or "ends_at");
 
-    private static TableName NameOf(DbContext context, string entity)
+    private static TableName GetTableName(DbContext context, string entity)
     {
         var type = context.Model.FindEntityType(entity)
             ?? throw new FencingSetUpException(
                 $"The model of {context.GetType().Name} has no tables for fencing. "
                 + "Call modelBuilder.AddLockingTables() in OnModelCreating, and add a migration.");
-        if (type.GetProperties().FirstOrDefault(IsForeignAndRequired) is { } added)
+        if (type.GetProperties().FirstOrDefault(IsUnknownRequiredColumn) is { } added)
         {
             throw new FencingSetUpException(
                 $"The table of '{entity}' in {context.GetType().Name} has the required column '{added.Name}', which fencing cannot fill. "

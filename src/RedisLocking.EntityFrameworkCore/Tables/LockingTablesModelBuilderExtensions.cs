@@ -33,23 +33,23 @@ public static class LockingTablesModelBuilderExtensions
         ArgumentNullException.ThrowIfNull(modelBuilder);
         ArgumentException.ThrowIfNullOrWhiteSpace(fenceTable);
         ArgumentException.ThrowIfNullOrWhiteSpace(answersTable);
-        var provider = ProviderOf(modelBuilder);
+        var provider = FindProvider(modelBuilder);
         if (provider is not (null or RelationalLoggingDefinitions))
             return modelBuilder;
 
-        var types = DatabaseProvider.Named(provider?.GetType().Assembly.GetName().Name).Types;
-        var text = types.HasBinaryNames ? typeof(byte[]) : typeof(string);
+        var types = DatabaseProvider.Get(provider?.GetType().Assembly.GetName().Name).Types;
+        var textType = types.HasBinaryNames ? typeof(byte[]) : typeof(string);
 
         var fence = Table(LockingTables.FenceEntity, fenceTable, "resource");
-        Column(fence, text, "lease_id", types.LeaseId).UseCollation(types.LeaseIdCollation);
+        Column(fence, textType, "lease_id", types.LeaseId).UseCollation(types.LeaseIdCollation);
         var guardedAt = Column(fence, typeof(DateTime), "guarded_at", types.Time);
         if (types.GuardedAtDefault is { } now)
             guardedAt.HasDefaultValueSql(now);
 
-        var answers = Table(LockingTables.AnswerEntity, answersTable, "name");
-        Column(answers, typeof(byte[]), "request", types.Request);
-        Column(answers, typeof(byte[]), "answer", types.Answer).IsRequired(false);
-        Column(answers, typeof(DateTime), "ends_at", types.Time);
+        var responses = Table(LockingTables.ResponseEntity, answersTable, "name");
+        Column(responses, typeof(byte[]), "request", types.Request);
+        Column(responses, typeof(byte[]), "answer", types.Response).IsRequired(false);
+        Column(responses, typeof(DateTime), "ends_at", types.Time);
         return modelBuilder;
 
         EntityTypeBuilder Table(string entity, string table, string key)
@@ -61,7 +61,7 @@ public static class LockingTablesModelBuilderExtensions
             if (!hasProxies)
                 builder.HasChangeTrackingStrategy(ChangeTrackingStrategy.Snapshot);
             builder.ToTable(table, schema, mapping => mapping.ExcludeFromMigrations(excludeFromMigrations));
-            Column(builder, text, key, types.Key).UseCollation(types.KeyCollation).ValueGeneratedNever();
+            Column(builder, textType, key, types.Key).UseCollation(types.KeyCollation).ValueGeneratedNever();
             Column(builder, typeof(long), "token", types.Token);
             builder.HasKey(key).HasName(types.PrimaryKeySuffix is { } suffix ? table + suffix : $"PK_{table}");
             return builder;
@@ -80,5 +80,5 @@ public static class LockingTablesModelBuilderExtensions
     }
 
     [SuppressMessage("Usage", "EF1001", Justification = "No public member of a ModelBuilder exposes its provider.")]
-    private static LoggingDefinitions? ProviderOf(ModelBuilder modelBuilder) => ((Model)modelBuilder.Model).ScopedModelDependencies?.Logger.Definitions;
+    private static LoggingDefinitions? FindProvider(ModelBuilder modelBuilder) => ((Model)modelBuilder.Model).ScopedModelDependencies?.Logger.Definitions;
 }

@@ -18,7 +18,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
     /// <summary>
     /// Detaches an entity and its owned objects. The entity passes through <see cref="EntityState.Deleted"/>, because only that removes it from navigations.
     /// </summary>
-    public static void Forget(EntityEntry entry)
+    public static void Detach(EntityEntry entry)
     {
         if (entry.State == EntityState.Detached)
             return;
@@ -42,16 +42,16 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
 
         // Tracking queries add the owned objects that are new in the database.
         roots.RemoveAll(root => root.Entry.State == EntityState.Detached);
-        foreach (var ofType in roots.Where(root => root.Differences.HasNewObjects).GroupBy(root => root.Entry.Metadata, root => RowKey.Of(root.Entry)))
+        foreach (var ofType in roots.Where(root => root.Differences.HasNewObjects).GroupBy(root => root.Entry.Metadata, root => RowKey.From(root.Entry)))
         {
             var query = new RowQuery(_context, ofType.Key) { Tracks = true, IgnoresFilters = true };
-            await query.ReadAsync(ofType.Key.FindPrimaryKey()!.Properties, ofType, further: [], cancellationToken).ConfigureAwait(false);
+            await query.ReadAsync(ofType.Key.FindPrimaryKey()!.Properties, ofType, additionalValues: [], cancellationToken).ConfigureAwait(false);
         }
 
         foreach (var root in roots.Where(root => root.Differences.Owners.Count > 0))
             JsonArrays.Restore(root.Entry, _rows.Find(root.Entry)!.Entity);
         await navigations.LoadAsync(history.Sources, cancellationToken).ConfigureAwait(false);
-        Remember(entries);
+        UpdateHistory(entries);
     }
 
     public async Task<List<EntityEntry>> FindOutdatedAsync(IEnumerable<EntityEntry> entries, CancellationToken cancellationToken)
@@ -67,7 +67,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         }
 
         var roots = await CompareAsync(loaded, cancellationToken).ConfigureAwait(false);
-        return [.. roots.Where(root => root.IsHidden || root.Differences.Gone.Count > 0 || root.Differences.Values.Exists(IsChangeOfAnother))
+        return [.. roots.Where(root => root.IsHidden || root.Differences.Deleted.Count > 0 || root.Differences.Values.Exists(IsExternalChange))
             .Select(root => root.Entry)];
     }
 
@@ -107,15 +107,15 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
     // if it was already hidden, or if the application itself has hidden it.
     private bool IsNewlyHidden(EntityEntry entry, RowDifferences differences) =>
         _rows.PassesFilters(entry) == false && (guard is not null || !history.Filters.WasHidden(entry))
-        && (history.Filters.ShouldStillPass(entry) || differences.Values.Exists(IsChangeOfAnother));
+        && (history.Filters.ShouldStillPass(entry) || differences.Values.Exists(IsExternalChange));
 
-    private bool IsChangeOfAnother((EntityEntry Entry, IPropertyBase Member, object? Stored) value) =>
+    private bool IsExternalChange((EntityEntry Entry, IPropertyBase Member, object? Stored) value) =>
         !IsSaved(value.Entry, value.Member) && value.Member.Scalars(value.Stored).All(scalar => ValueSnapshot.IsComparable(scalar.Property, scalar.Value));
 
     private bool IsSaved(EntityEntry entry, IPropertyBase member) => guard?.Saved.Contains(entry, member) == true;
 
     private bool IsChangedInside(EntityEntry entry, IPropertyBase member) =>
-        member.Scalars(entry.Member(member).CurrentValue).Any(scalar => history.Values.IsChangedInside(scalar.Property, scalar.Value));
+        member.Scalars(entry.Member(member).CurrentValue).Any(scalar => history.Values.IsChangedInPlace(scalar.Property, scalar.Value));
 
     // An undetected change is preserved unless the database value has also changed. In that case, one of the two changes would be lost.
     private void ThrowIfChangesAreLost(List<Root> roots)
@@ -125,7 +125,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         if (!guard!.DetectsChanges)
         {
             DetectChanges(roots);
-            if (TrackedEntities.Unsaved(_context) is [_, ..] unsaved)
+            if (TrackedEntities.GetUnsaved(_context) is [_, ..] unsaved)
                 lost.Add(TrackedEntities.Describe(unsaved));
         }
 
@@ -143,17 +143,17 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         {
             foreach (var (entry, member, stored) in differences.Values)
             {
-                var isAcceptedAlone = guard is { DetectsChanges: false } && StandsAlone(entry, member);
+                var canAcceptIndependently = guard is { DetectsChanges: false } && CanReplaceIndependently(entry, member);
                 entry.Member(member).CurrentValue = stored;
-                if (isAcceptedAlone)
+                if (canAcceptIndependently)
                     Accept(entry.Property((IProperty)member));
                 if (guard is not null && history.IsAttached(entry) && !member.IsShadowProperty() && !IsSaved(entry, member))
-                    history.Lost.NoteReplaced(entry, member, guard.IsFirst);
+                    history.Lost.OnReplaced(entry, member, guard.IsFirst);
             }
 
-            differences.Gone.ForEach(Forget);
+            differences.Deleted.ForEach(Detach);
             if (isHidden)
-                Forget(root);
+                Detach(root);
         }
 
         if (guard is { DetectsChanges: false })
@@ -166,7 +166,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
     private static void Accept(PropertyEntry property) => (property.OriginalValue, property.IsModified) = (property.CurrentValue, false);
 
     // Such a property can be replaced without running change detection on the rest of its entity.
-    private static bool StandsAlone(EntityEntry entry, IPropertyBase member) =>
+    private static bool CanReplaceIndependently(EntityEntry entry, IPropertyBase member) =>
         member is IProperty property && !property.IsForeignKey() && entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot
         && property.GetValueComparer().Equals(entry.Property(property).OriginalValue, entry.Property(property).CurrentValue);
 
@@ -175,26 +175,26 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
     {
         foreach (var (root, differences, isHidden) in roots)
         {
-            var changed = differences.Values.Where(value => !StandsAlone(value.Entry, value.Member)).Select(value => value.Entry);
-            var entries = changed.Concat(differences.Gone).Concat(differences.Owners).Concat(isHidden ? [root] : []);
+            var changed = differences.Values.Where(value => !CanReplaceIndependently(value.Entry, value.Member)).Select(value => value.Entry);
+            var entries = changed.Concat(differences.Deleted).Concat(differences.Owners).Concat(isHidden ? [root] : []);
             foreach (var entry in entries.Where(entry => entry.State != EntityState.Detached))
                 entry.DetectChanges();
         }
     }
 
-    private void Remember(List<EntityEntry> entries)
+    private void UpdateHistory(List<EntityEntry> entries)
     {
         foreach (var entry in entries)
         {
             if (entry.State == EntityState.Detached)
             {
-                history.Lost.NoteDetached(entry, history.WasAdded(entry));
+                history.Lost.OnDetached(entry, history.WasAdded(entry));
                 continue;
             }
 
-            history.NoteReloaded(entry, keepsChanges: guard is not null);
-            if (_rows.PassesFilters(entry) is { } passes && (!passes || history.SeesCommands))
-                history.Filters.Note(entry, passes);
+            history.OnReloaded(entry, keepsChanges: guard is not null);
+            if (_rows.PassesFilters(entry) is { } passes && (!passes || history.ObservesCommands))
+                history.Filters.RecordResult(entry, passes);
             else
                 history.Filters.Forget(entry);
         }

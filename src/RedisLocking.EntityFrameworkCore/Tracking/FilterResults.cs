@@ -10,14 +10,14 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// </summary>
 internal sealed class FilterResults(IModel model)
 {
-    private readonly Dictionary<IEntityType, string[]> _tables = FilterTables.Of(model);
+    private readonly Dictionary<IEntityType, string[]> _tables = FilterTables.Find(model);
     private readonly Dictionary<IEntityType, int> _writes = [];
     private readonly ConditionalWeakTable<object, Result> _results = [];
 
     /// <summary>
     /// Records a write to each filter table whose name appears in the SQL. Raw SQL and bulk updates identify their tables only in the command text.
     /// </summary>
-    public void NoteWrite(string sql)
+    public void RecordWrite(string sql)
     {
         foreach (var (type, tables) in _tables)
         {
@@ -26,10 +26,10 @@ internal sealed class FilterResults(IModel model)
         }
     }
 
-    public void Note(EntityEntry entry, bool passes)
+    public void RecordResult(EntityEntry entry, bool passes)
     {
         if (!passes || _tables.ContainsKey(entry.Metadata.GetRootType()))
-            _results.AddOrUpdate(entry.Entity, new(passes, WritesFor(entry)));
+            _results.AddOrUpdate(entry.Entity, new(passes, GetWriteCount(entry)));
         else
             Forget(entry);
     }
@@ -37,7 +37,7 @@ internal sealed class FilterResults(IModel model)
     public void Forget(EntityEntry entry) => _results.Remove(entry.Entity);
 
     /// <summary>Call this when the application modifies an entity, because that change might hide its row.</summary>
-    public void NoteChange(EntityEntry entry)
+    public void OnModified(EntityEntry entry)
     {
         if (!WasHidden(entry))
             Forget(entry);
@@ -49,9 +49,9 @@ internal sealed class FilterResults(IModel model)
     /// Returns whether the entity has passed filters that read other rows, and the context has since changed neither the entity nor the tables of those
     /// filters.
     /// </summary>
-    public bool ShouldStillPass(EntityEntry entry) => _results.TryGetValue(entry.Entity, out var result) && result.Passes && result.Writes == WritesFor(entry);
+    public bool ShouldStillPass(EntityEntry entry) => _results.TryGetValue(entry.Entity, out var result) && result.Passes && result.Writes == GetWriteCount(entry);
 
-    private int WritesFor(EntityEntry entry) => _writes.GetValueOrDefault(entry.Metadata.GetRootType());
+    private int GetWriteCount(EntityEntry entry) => _writes.GetValueOrDefault(entry.Metadata.GetRootType());
 
     private sealed record Result(bool Passes, int Writes);
 }

@@ -10,13 +10,13 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// </summary>
 internal static class FilterTables
 {
-    private static readonly ConditionalWeakTable<IModel, Dictionary<IEntityType, string[]>> OfModel = [];
+    private static readonly ConditionalWeakTable<IModel, Dictionary<IEntityType, string[]>> ByModel = [];
 
     /// <summary>Returns the tables for each root entity type whose filters read other rows.</summary>
-    public static Dictionary<IEntityType, string[]> Of(IModel model) => OfModel.GetValue(model, static model => model.GetEntityTypes()
-        .Where(type => type.BaseType is null).Select(type => (Type: type, Tables: Of(type))).Where(filter => filter.Tables.Length > 0).ToDictionary());
+    public static Dictionary<IEntityType, string[]> Find(IModel model) => ByModel.GetValue(model, static model => model.GetEntityTypes()
+        .Where(type => type.BaseType is null).Select(type => (Type: type, Tables: Find(type))).Where(filter => filter.Tables.Length > 0).ToDictionary());
 
-    private static string[] Of(IEntityType type)
+    private static string[] Find(IEntityType type)
     {
         var finder = new TypeFinder(type.Model);
         finder.VisitFiltersOf(type);

@@ -10,7 +10,7 @@ internal static class JsonArrays
     public static bool Includes(INavigation navigation) => navigation.IsCollection && navigation.TargetEntityType.IsMappedToJson();
 
     // The last part of an element's key is its one-based position in the array.
-    public static int PlaceOf(EntityEntry element) => (int)element.Property(element.Metadata.FindPrimaryKey()!.Properties[^1]).CurrentValue! - 1;
+    public static int GetIndex(EntityEntry element) => (int)element.Property(element.Metadata.FindPrimaryKey()!.Properties[^1]).CurrentValue! - 1;
 
     /// <summary>Sorts the elements of each array, because a query adds missing elements in an arbitrary order.</summary>
     /// <exception cref="InvalidOperationException">An array differs from that of the stored copy.</exception>
@@ -18,11 +18,11 @@ internal static class JsonArrays
     {
         foreach (var navigation in owner.Ownerships().Where(navigation => navigation.TargetEntityType.IsMappedToJson()))
         {
-            var held = navigation.ObjectsOf(owner.Entity).ConvertAll(owner.Context.Entry);
-            var stored = navigation.ObjectsOf(storedOwner);
+            var tracked = navigation.GetObjects(owner.Entity).ConvertAll(owner.Context.Entry);
+            var stored = navigation.GetObjects(storedOwner);
 
             // EF Core can't find an element by its new position after a save has moved it.
-            if (held.Count != stored.Count)
+            if (tracked.Count != stored.Count)
             {
                 throw new InvalidOperationException(
                     $"{owner.Metadata.ShortName()}.{navigation.Name} cannot be reloaded, because this context has saved another version of that JSON. "
@@ -30,8 +30,8 @@ internal static class JsonArrays
             }
 
             if (navigation.IsCollection)
-                Sort(navigation, owner, held);
-            foreach (var (element, copy) in held.Zip(stored))
+                Sort(navigation, owner, tracked);
+            foreach (var (element, copy) in tracked.Zip(stored))
                 Restore(element, copy);
         }
     }
@@ -39,10 +39,10 @@ internal static class JsonArrays
     private static void Sort(INavigation navigation, EntityEntry owner, List<EntityEntry> elements)
     {
         // Don't modify an array that is already in order, because the application might be enumerating it.
-        if (elements.Select(PlaceOf).SequenceEqual(Enumerable.Range(0, elements.Count)))
+        if (elements.Select(GetIndex).SequenceEqual(Enumerable.Range(0, elements.Count)))
             return;
 
-        elements.Sort((left, right) => PlaceOf(left) - PlaceOf(right));
+        elements.Sort((left, right) => GetIndex(left) - GetIndex(right));
         var array = navigation.GetCollectionAccessor()!;
         foreach (var element in elements)
         {

@@ -14,7 +14,7 @@ internal sealed class LoadedJson(DbContext context, SavedMembers saved, LoadedVa
         context.ChangeTracker.Entries().Where(entry => entry.State != EntityState.Added).ToLookup(entry => entry.Metadata.GetRootType());
 
     /// <summary>Returns the entity and the navigation whose JSON column contains the object, or null if the entity is new.</summary>
-    public (EntityEntry Owner, INavigation Column)? ColumnOf(EntityEntry owned)
+    public (EntityEntry Owner, INavigation Column)? FindColumn(EntityEntry owned)
     {
         var ownership = owned.Metadata.FindOwnership()!;
         while (ownership.PrincipalEntityType.IsMappedToJson())
@@ -30,13 +30,13 @@ internal sealed class LoadedJson(DbContext context, SavedMembers saved, LoadedVa
     {
         var ownership = navigation.ForeignKey;
         var loaded = _loaded[navigation.TargetEntityType].Where(owned => owner.HasKey(ownership.PrincipalKey, owned, ownership.Properties))
-            .OrderBy(owned => navigation.IsCollection ? JsonArrays.PlaceOf(owned) : 0).ToList();
-        var stored = navigation.ObjectsOf(storedOwner);
+            .OrderBy(owned => navigation.IsCollection ? JsonArrays.GetIndex(owned) : 0).ToList();
+        var stored = navigation.GetObjects(storedOwner);
         return loaded.Count == stored.Count && loaded.Zip(stored).All(pair => IsAsLoaded(pair.First, pair.Second));
     }
 
     private bool IsAsLoaded(EntityEntry owned, object stored) =>
         owned.Properties.All(property => property.Metadata.IsShadowProperty() || saved.Contains(owned, property.Metadata)
-            || values.WasLoadedAs(property, property.Metadata.ValueOf(stored)))
+            || values.WasLoadedAs(property, property.Metadata.GetMemberValue(stored)))
         && owned.Ownerships().All(inner => IsAsLoaded(owned, inner, stored));
 }

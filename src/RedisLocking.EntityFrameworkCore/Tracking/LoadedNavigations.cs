@@ -27,14 +27,14 @@ internal sealed class LoadedNavigations(DbContext context, List<EntityEntry> ent
     {
         if (navigation is ISkipNavigation skip)
         {
-            var keys = owners.Select(owner => RowKey.Of(owner, skip.ForeignKey.PrincipalKey.Properties));
+            var keys = owners.Select(owner => RowKey.From(owner, skip.ForeignKey.PrincipalKey.Properties));
             return Query(skip.JoinEntityType).ReadLinksAsync(skip, keys, cancellationToken);
         }
 
         var link = ((INavigation)navigation).ForeignKey;
         var isOnDependent = ((INavigation)navigation).IsOnDependent;
         var (own, target) = isOnDependent ? (link.Properties, link.PrincipalKey.Properties) : (link.PrincipalKey.Properties, link.Properties);
-        return Query(navigation.TargetEntityType).ReadAsync(target, owners.Select(owner => RowKey.Of(owner, own)), further: [], cancellationToken);
+        return Query(navigation.TargetEntityType).ReadAsync(target, owners.Select(owner => RowKey.From(owner, own)), additionalValues: [], cancellationToken);
     }
 
     private RowQuery Query(IEntityType type) => new(context, type) { Tracks = true, HasAutoIncludes = true };

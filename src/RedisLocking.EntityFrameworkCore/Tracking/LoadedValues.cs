@@ -13,11 +13,11 @@ internal sealed class LoadedValues
 {
     private static readonly ConditionalWeakTable<IEntityType, IPropertyBase[]> MembersThatHideChanges = [];
 
-    private readonly ConditionalWeakTable<object, ValueSnapshot> _ofValue = [];
-    private readonly ConditionalWeakTable<object, Dictionary<IProperty, object?>> _ofEntity = [];
+    private readonly ConditionalWeakTable<object, ValueSnapshot> _snapshotsByValue = [];
+    private readonly ConditionalWeakTable<object, Dictionary<IProperty, object?>> _originalsByEntity = [];
     private List<(object Value, ValueSnapshot Snapshot)> _saving = [];
 
-    public static bool CanHideChanges(IEntityType type) => MembersOf(type).Length > 0;
+    public static bool CanHideChanges(IEntityType type) => GetMembers(type).Length > 0;
 
     /// <summary>Takes a snapshot of each value whose in-place changes EF Core wouldn't detect.</summary>
     public void RememberContents(EntityEntry entry, bool replaces)
@@ -25,54 +25,54 @@ internal sealed class LoadedValues
         if (!CanHideChanges(entry.Metadata))
             return;
 
-        foreach (var (value, snapshot) in Contents(entry, MembersOf(entry.Metadata)))
+        foreach (var (value, snapshot) in GetContents(entry, GetMembers(entry.Metadata)))
         {
             if (replaces)
-                _ofValue.AddOrUpdate(value, snapshot);
+                _snapshotsByValue.AddOrUpdate(value, snapshot);
             else
-                _ofValue.TryAdd(value, snapshot);
+                _snapshotsByValue.TryAdd(value, snapshot);
         }
     }
 
     public void RememberOriginals(EntityEntry entry)
     {
         if (LacksOriginals(entry))
-            _ofEntity.AddOrUpdate(entry.Entity, entry.Properties.ToDictionary(property => property.Metadata, SnapshotOf));
+            _originalsByEntity.AddOrUpdate(entry.Entity, entry.Properties.ToDictionary(property => property.Metadata, CreateSnapshot));
     }
 
     /// <summary>Takes snapshots of the values that a save will write. An in-place change remains unsaved if the save writes only other columns.</summary>
-    public void NoteSaving(IEnumerable<EntityEntry> unsaved) => _saving = [.. unsaved.SelectMany(entry => Contents(entry, Written(entry)))];
+    public void OnSaving(IEnumerable<EntityEntry> unsaved) => _saving = [.. unsaved.SelectMany(entry => GetContents(entry, GetWrittenMembers(entry)))];
 
-    public void NoteSaved()
+    public void OnSaved()
     {
         foreach (var (value, snapshot) in _saving)
-            _ofValue.AddOrUpdate(value, snapshot);
+            _snapshotsByValue.AddOrUpdate(value, snapshot);
         _saving = [];
     }
 
-    public bool WasLoadedAs(PropertyEntry property, object? value) => WasLoadedAs(property.Metadata, OriginalOf(property), value);
+    public bool WasLoadedAs(PropertyEntry property, object? value) => WasLoadedAs(property.Metadata, GetOriginalValue(property), value);
 
     /// <summary>Returns whether a value equals what the loaded value was before any in-place change.</summary>
     public bool WasLoadedAs(IProperty property, object? loaded, object? value) =>
         Find(property, loaded)?.Matches(value) ?? ValueSnapshot.AreEqual(property, loaded, value);
 
-    public bool IsChangedInside(IProperty property, object? value) => Find(property, value)?.Matches(value) == false;
+    public bool IsChangedInPlace(IProperty property, object? value) => Find(property, value)?.Matches(value) == false;
 
     private static bool LacksOriginals(EntityEntry entry) =>
         entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.ChangingAndChangedNotifications;
 
-    private static IEnumerable<IPropertyBase> Written(EntityEntry entry) =>
-        MembersOf(entry.Metadata).Where(member => entry.State == EntityState.Added || entry.Member(member).IsModified);
+    private static IEnumerable<IPropertyBase> GetWrittenMembers(EntityEntry entry) =>
+        GetMembers(entry.Metadata).Where(member => entry.State == EntityState.Added || entry.Member(member).IsModified);
 
-    private static object? SnapshotOf(PropertyEntry property) => property.Metadata.GetValueComparer().Snapshot(property.CurrentValue);
+    private static object? CreateSnapshot(PropertyEntry property) => property.Metadata.GetValueComparer().Snapshot(property.CurrentValue);
 
-    private static IPropertyBase[] MembersOf(IEntityType type) =>
+    private static IPropertyBase[] GetMembers(IEntityType type) =>
         MembersThatHideChanges.GetValue(type, static type => [.. type.ValueMembers().Where(CanHideChanges)]);
 
     private static bool CanHideChanges(IPropertyBase member) =>
         member is IComplexProperty complex ? complex.ComplexType.ValueMembers().Any(CanHideChanges) : ValueSnapshot.CanHideChanges((IProperty)member);
 
-    private static IEnumerable<(object Value, ValueSnapshot Snapshot)> Contents(EntityEntry entry, IEnumerable<IPropertyBase> members)
+    private static IEnumerable<(object Value, ValueSnapshot Snapshot)> GetContents(EntityEntry entry, IEnumerable<IPropertyBase> members)
     {
         foreach (var (property, value) in members.SelectMany(member => member.Scalars(entry.Member(member).CurrentValue)))
         {
@@ -86,14 +86,14 @@ internal sealed class LoadedValues
         }
     }
 
-    private object? OriginalOf(PropertyEntry property)
+    private object? GetOriginalValue(PropertyEntry property)
     {
         if (!LacksOriginals(property.EntityEntry))
             return property.OriginalValue;
 
-        return _ofEntity.TryGetValue(property.EntityEntry.Entity, out var originals) ? originals[property.Metadata] : property.CurrentValue;
+        return _originalsByEntity.TryGetValue(property.EntityEntry.Entity, out var originals) ? originals[property.Metadata] : property.CurrentValue;
     }
 
     private ValueSnapshot? Find(IProperty property, object? value) =>
-        value is not null && _ofValue.TryGetValue(value, out var snapshot) && snapshot.Property == property ? snapshot : null;
+        value is not null && _snapshotsByValue.TryGetValue(value, out var snapshot) && snapshot.Property == property ? snapshot : null;
 }

@@ -15,16 +15,16 @@ internal sealed class LostChanges(LoadedValues values)
 
     public bool IsEmpty => _detached.Count + _replaced.Count == 0;
 
-    public void NoteDetached(EntityEntry entry, bool wasAdded) => _detached[entry.Entity] = new(entry.Entity, entry.Metadata, wasAdded);
+    public void OnDetached(EntityEntry entry, bool wasAdded) => _detached[entry.Entity] = new(entry.Entity, entry.Metadata, wasAdded);
 
-    public void NoteReplaced(EntityEntry entry, IPropertyBase member, bool isFirstGuard) =>
+    public void OnReplaced(EntityEntry entry, IPropertyBase member, bool isFirstGuard) =>
         _replaced.Add(new(entry.Entity, new(member, entry.Entity), isFirstGuard));
 
     /// <summary>Returns a description of a change to a detached entity that no save has reported yet, or null if there is none.</summary>
     public string? FindChange() => _detached.Values.FirstOrDefault(detached => detached.IsChanged) is { } changed ? Describe(changed) : null;
 
     /// <summary>Discards the changes that the transaction hasn't saved, so that they don't cause later saves to fail.</summary>
-    public void NoteEndOfTransaction()
+    public void OnTransactionEnded()
     {
         foreach (var detached in _detached.Values.Where(detached => detached.IsChanged).ToList())
             _detached.Remove(detached.Entity);
@@ -47,7 +47,7 @@ internal sealed class LostChanges(LoadedValues values)
         $"The guard of a lock has detached an entity of type {detached.Type.ShortName()}, because its row is deleted, hidden by a query filter, "
         + "or in no table. The application has changed or referenced it since. Load it after the guard, and handle a missing row.";
 
-    private static IEnumerable<INavigationBase> NavigationsOf(IEntityType type) =>
+    private static IEnumerable<INavigationBase> GetNavigations(IEntityType type) =>
         type.GetNavigations().Concat<INavigationBase>(type.GetSkipNavigations()).Where(navigation => !navigation.IsShadowProperty());
 
     private List<string> TakeDetached(Dictionary<object, EntityEntry> tracked)
@@ -64,7 +64,7 @@ internal sealed class LostChanges(LoadedValues values)
     private bool IsInsertedAgain(DetachedEntity detached, EntityEntry entry, IEnumerable<EntityEntry> entries) =>
         entry.State == EntityState.Added && !detached.WasAdded && !entry.Metadata.IsOwned()
         && entries.Where(other => other.State == EntityState.Added && !other.Metadata.IsOwned() && !_detached.ContainsKey(other.Entity))
-            .SelectMany(other => NavigationsOf(other.Metadata).SelectMany(navigation => navigation.ObjectsOf(other.Entity)))
+            .SelectMany(other => GetNavigations(other.Metadata).SelectMany(navigation => navigation.GetObjects(other.Entity)))
             .Contains(detached.Entity, ReferenceEqualityComparer.Instance);
 
     private List<string> TakeReplaced(Dictionary<object, EntityEntry> tracked)
@@ -91,13 +91,13 @@ internal sealed class LostChanges(LoadedValues values)
     private sealed class MemberSnapshot(IPropertyBase member, object entity)
     {
         private readonly List<ValueSnapshot> _values =
-            [.. member.Scalars(member.ValueOf(entity)).Select(scalar => new ValueSnapshot(scalar.Property, scalar.Value))];
+            [.. member.Scalars(member.GetMemberValue(entity)).Select(scalar => new ValueSnapshot(scalar.Property, scalar.Value))];
 
         public IPropertyBase Member => member;
 
         public bool Matches(object current)
         {
-            var scalars = member.Scalars(member.ValueOf(current)).ToList();
+            var scalars = member.Scalars(member.GetMemberValue(current)).ToList();
             return scalars.Count == _values.Count
                 && scalars.Zip(_values).All(pair => pair.First.Property == pair.Second.Property && pair.Second.Matches(pair.First.Value));
         }
@@ -124,7 +124,7 @@ internal sealed class LostChanges(LoadedValues values)
             Type = type;
             WasAdded = wasAdded;
             _members = [.. type.ValueMembers().Where(member => !member.IsShadowProperty()).Select(member => new MemberSnapshot(member, entity))];
-            _related = [.. NavigationsOf(type).Select(navigation => (navigation, navigation.ObjectsOf(entity).ToHashSet(ReferenceEqualityComparer.Instance)))];
+            _related = [.. GetNavigations(type).Select(navigation => (navigation, navigation.GetObjects(entity).ToHashSet(ReferenceEqualityComparer.Instance)))];
         }
 
         public object Entity { get; }
@@ -135,6 +135,6 @@ internal sealed class LostChanges(LoadedValues values)
 
         public bool IsChanged =>
             !_members.TrueForAll(member => member.Matches(Entity))
-            || !_related.TrueForAll(related => related.Objects.SetEquals(related.Navigation.ObjectsOf(Entity)));
+            || !_related.TrueForAll(related => related.Objects.SetEquals(related.Navigation.GetObjects(Entity)));
     }
 }

@@ -34,7 +34,7 @@ internal sealed class QueryTags : IQueryExpressionInterceptor
     }
 
     public Expression QueryCompilationStarting(Expression queryExpression, QueryExpressionEventData eventData) =>
-        new Tagger(tagsFilters: eventData.Context is { } context && FilterTables.Of(context.Model).Count > 0).Visit(queryExpression);
+        new Tagger(tagsFilters: eventData.Context is { } context && FilterTables.Find(context.Model).Count > 0).Visit(queryExpression);
 
     private sealed class Tagger(bool tagsFilters) : ExpressionVisitor
     {

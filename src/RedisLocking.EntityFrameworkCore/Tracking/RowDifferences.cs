@@ -16,7 +16,7 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
     public List<(EntityEntry Entry, IPropertyBase Member, object? Stored)> Values { get; } = [];
 
     /// <summary>Gets the entity or owned objects that no longer exist in the database.</summary>
-    public List<EntityEntry> Gone { get; } = [];
+    public List<EntityEntry> Deleted { get; } = [];
 
     /// <summary>Gets the owners whose owned objects differ from the database, or are in a different order.</summary>
     public List<EntityEntry> Owners { get; } = [];
@@ -35,39 +35,39 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
         entries.Where(entry => entry.Metadata.IsOwned()).ToLookup(owned =>
         {
             var ownership = owned.Metadata.FindOwnership()!;
-            return (owned.Metadata, RowKey.Of(owned, ownership.Properties) with { Properties = ownership.PrincipalKey.Properties });
+            return (owned.Metadata, RowKey.From(owned, ownership.Properties) with { Properties = ownership.PrincipalKey.Properties });
         });
 
     public void Find(EntityEntry entry, StoredRow? row)
     {
         if (row is null)
         {
-            Gone.Add(entry);
+            Deleted.Add(entry);
             return;
         }
 
         var hasOriginals = loadedOwned is not null && entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot;
         foreach (var property in entry.Properties.Where(property => !property.Metadata.IsPrimaryKey() && row.Has(property.Metadata)))
         {
-            var stored = row.ValueOf(property.Metadata);
+            var stored = row.GetValue(property.Metadata);
             if (!AreEqual((property.Metadata, hasOriginals ? property.OriginalValue : property.CurrentValue), stored))
                 Values.Add((entry, property.Metadata, stored));
         }
 
         foreach (var complex in entry.Metadata.GetComplexProperties())
-            Compare(entry, complex, complex.ValueOf(hasOriginals ? entry.OriginalValues.ToObject() : entry.Entity), complex.ValueOf(row.Entity));
+            Compare(entry, complex, complex.GetMemberValue(hasOriginals ? entry.OriginalValues.ToObject() : entry.Entity), complex.GetMemberValue(row.Entity));
         foreach (var navigation in entry.Ownerships())
-            FindInOwned(entry, navigation, navigation.ObjectsOf(row.Entity));
+            FindInOwned(entry, navigation, navigation.GetObjects(row.Entity));
     }
 
     private static StoredRow? FindCopy(List<object> stored, int index) => stored.ElementAtOrDefault(index) is { } copy ? new StoredRow(copy) : null;
 
     private void Compare(EntityEntry entry, IComplexProperty member, object? loaded, object? stored)
     {
-        var mine = member.Scalars(loaded).ToList();
-        var theirs = member.Scalars(stored).ToList();
-        var areEqual = mine.Count == theirs.Count
-            && mine.Zip(theirs).All(pair => pair.First.Property == pair.Second.Property && AreEqual(pair.First, pair.Second.Value));
+        var loadedScalars = member.Scalars(loaded).ToList();
+        var storedScalars = member.Scalars(stored).ToList();
+        var areEqual = loadedScalars.Count == storedScalars.Count
+            && loadedScalars.Zip(storedScalars).All(pair => pair.First.Property == pair.Second.Property && AreEqual(pair.First, pair.Second.Value));
         if (!areEqual)
             Values.Add((entry, member, stored));
     }
@@ -77,17 +77,17 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
 
     private void FindInOwned(EntityEntry owner, INavigation navigation, List<object> stored)
     {
-        var objects = loadedOwned?[(navigation.TargetEntityType, RowKey.Of(owner, navigation.ForeignKey.PrincipalKey.Properties))].ToList()
-            ?? navigation.ObjectsOf(owner.Entity).ConvertAll(owner.Context.Entry);
+        var objects = loadedOwned?[(navigation.TargetEntityType, RowKey.From(owner, navigation.ForeignKey.PrincipalKey.Properties))].ToList()
+            ?? navigation.GetObjects(owner.Entity).ConvertAll(owner.Context.Entry);
         var found = 0;
         var isInOrder = true;
         foreach (var (index, owned) in objects.Index())
         {
-            var place = JsonArrays.Includes(navigation) ? JsonArrays.PlaceOf(owned) : 0;
-            var row = HasSeparateRow(owned.Metadata) ? rows.Find(owned) : FindCopy(stored, place);
+            var position = JsonArrays.Includes(navigation) ? JsonArrays.GetIndex(owned) : 0;
+            var row = HasSeparateRow(owned.Metadata) ? rows.Find(owned) : FindCopy(stored, position);
             Find(owned, row);
             found += row is null ? 0 : 1;
-            isInOrder &= loadedOwned is not null || !JsonArrays.Includes(navigation) || place == index;
+            isInOrder &= loadedOwned is not null || !JsonArrays.Includes(navigation) || position == index;
         }
 
         HasNewObjects |= found < stored.Count;

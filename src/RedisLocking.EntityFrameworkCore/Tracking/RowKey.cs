@@ -6,9 +6,9 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// <summary>Represents the values of a primary or foreign key, which are compared with EF Core's key comparers.</summary>
 internal readonly record struct RowKey(IReadOnlyList<IProperty> Properties, object?[] Values)
 {
-    public static RowKey Of(EntityEntry entry) => Of(entry, entry.Metadata.FindPrimaryKey()!.Properties);
+    public static RowKey From(EntityEntry entry) => From(entry, entry.Metadata.FindPrimaryKey()!.Properties);
 
-    public static RowKey Of(EntityEntry entry, IReadOnlyList<IProperty> properties) =>
+    public static RowKey From(EntityEntry entry, IReadOnlyList<IProperty> properties) =>
         new(properties, [.. properties.Select(property => entry.Property(property).CurrentValue)]);
 
     public bool Equals(RowKey other)

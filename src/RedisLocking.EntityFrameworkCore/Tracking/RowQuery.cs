@@ -12,7 +12,7 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 internal sealed class RowQuery(DbContext context, IEntityType type)
 {
     // SQL Server allows 2,100 parameters, and SQLite allows a chain of 1,000 operators.
-    private const int MostParameters = 2000, MostInList = 1000, MostAlternatives = 512;
+    private const int MaxParameters = 2000, MaxListLength = 1000, MaxAlternatives = 512;
 
     private static readonly MethodInfo SetMethod = typeof(RowQuery).GetMethod(nameof(Set), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
@@ -34,9 +34,9 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
     /// Returns an array for each row whose properties match one of the keys. Each array contains the entity, followed by the additional values.
     /// </summary>
     public Task<List<object?[]>> ReadAsync(
-        IReadOnlyList<IProperty> properties, IEnumerable<RowKey> keys, IEnumerable<Expression> further, CancellationToken cancellationToken)
+        IReadOnlyList<IProperty> properties, IEnumerable<RowKey> keys, IEnumerable<Expression> additionalValues, CancellationToken cancellationToken)
     {
-        var select = Expression.Lambda(ArrayOf([Row, .. further]), Row);
+        var select = Expression.Lambda(ArrayOf([Row, .. additionalValues]), Row);
         return RunAsync(properties, keys, rows => Call(nameof(Queryable.Select), [type.ClrType, typeof(object[])], rows, select), cancellationToken);
     }
 
@@ -81,7 +81,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
     {
         // A list requires a provider that can translate collection parameters of any type. Oracle's MySQL provider isn't known to do that.
         var usesList = properties.Count == 1 && context.Database.ProviderName != "MySql.EntityFrameworkCore";
-        var size = usesList ? MostInList : Math.Min(MostAlternatives, 1 << BitOperations.Log2((uint)(MostParameters / properties.Count)));
+        var size = usesList ? MaxListLength : Math.Min(MaxAlternatives, 1 << BitOperations.Log2((uint)(MaxParameters / properties.Count)));
         var source = Source(type);
         List<object?[]> rows = [];
         foreach (var batch in keys.Where(key => !key.Values.Contains(null)).Distinct().Chunk(size))
@@ -111,22 +111,22 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
             .Aggregate<Expression>(Expression.AndAlso);
 
     // An owned type has no DbSet, so it's queried through its owner.
-    private IQueryable Source(IEntityType of)
+    private IQueryable Source(IEntityType entityType)
     {
-        if (of.FindOwnership() is not { PrincipalToDependent: { } navigation } ownership)
-            return (IQueryable)SetMethod.MakeGenericMethod(of.ClrType).Invoke(this, BindingFlags.DoNotWrapExceptions, null, [of], null)!;
+        if (entityType.FindOwnership() is not { PrincipalToDependent: { } navigation } ownership)
+            return (IQueryable)SetMethod.MakeGenericMethod(entityType.ClrType).Invoke(this, BindingFlags.DoNotWrapExceptions, null, [entityType], null)!;
 
         var owners = Source(ownership.PrincipalEntityType);
         var owner = Expression.Parameter(owners.ElementType);
-        var owned = Member(owner, navigation, navigation.IsCollection ? typeof(IEnumerable<>).MakeGenericType(of.ClrType) : of.ClrType);
+        var owned = Member(owner, navigation, navigation.IsCollection ? typeof(IEnumerable<>).MakeGenericType(entityType.ClrType) : entityType.ClrType);
         var method = navigation.IsCollection ? nameof(Queryable.SelectMany) : nameof(Queryable.Select);
-        return owners.Provider.CreateQuery(Call(method, [owner.Type, of.ClrType], owners.Expression, Expression.Lambda(owned, owner)));
+        return owners.Provider.CreateQuery(Call(method, [owner.Type, entityType.ClrType], owners.Expression, Expression.Lambda(owned, owner)));
     }
 
-    private IQueryable<TEntity> Set<TEntity>(IEntityType of)
+    private IQueryable<TEntity> Set<TEntity>(IEntityType entityType)
         where TEntity : class
     {
-        IQueryable<TEntity> set = of.HasSharedClrType ? context.Set<TEntity>(of.Name) : context.Set<TEntity>();
+        IQueryable<TEntity> set = entityType.HasSharedClrType ? context.Set<TEntity>(entityType.Name) : context.Set<TEntity>();
         set = Tracks ? set.AsTracking() : set.AsNoTracking();
         set = HasAutoIncludes ? set : set.IgnoreAutoIncludes();
         return IgnoresFilters ? set.IgnoreQueryFilters() : set;

@@ -14,7 +14,7 @@ internal sealed class RowSources(DbContext context)
     private readonly HashSet<IEntityType> _fromSql = [];
     private readonly HashSet<IEntityType> _found = [];
 
-    public void NoteFromSql(IEntityType type) => _fromSql.Add(type);
+    public void MarkLoadedFromSql(IEntityType type) => _fromSql.Add(type);
 
     public async ValueTask<bool> ExistsAsync(IEntityType type, CancellationToken cancellationToken)
     {

@@ -11,7 +11,7 @@ internal sealed class SavedMembers
     private HashSet<Member> _members = [];
 
     /// <summary>Returns the members that a save of these entries will write.</summary>
-    public static SavedMembers Of(List<EntityEntry> unsaved) => new() { _members = [.. unsaved.SelectMany(Written)] };
+    public static SavedMembers From(List<EntityEntry> unsaved) => new() { _members = [.. unsaved.SelectMany(GetWrittenMembers)] };
 
     public void Add(SavedMembers other) => _members.UnionWith(other._members);
 
@@ -22,7 +22,7 @@ internal sealed class SavedMembers
 
     public SavedMembers Copy() => new() { _members = [.. _members] };
 
-    private static IEnumerable<Member> Written(EntityEntry entry) => entry.State switch
+    private static IEnumerable<Member> GetWrittenMembers(EntityEntry entry) => entry.State switch
     {
         EntityState.Added => [new(entry.Entity, null)],
         EntityState.Modified => entry.Metadata.Columns().Where(column => entry.Member(column).IsModified).Select(column => new Member(entry.Entity, column)),

@@ -21,19 +21,19 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
 
     public async Task<List<EntityEntry>> FindAsync(CancellationToken cancellationToken)
     {
-        var whole = unsaved.Where(entry => entry.State != EntityState.Modified && !entry.Metadata.IsOwned());
-        var addedOrRemoved = TrackedEntities.Objects(whole.SelectMany(Members.WithOwned));
-        var checks = unsaved.Where(entry => !addedOrRemoved.Contains(entry.Entity)).Select(CheckOf).OfType<Check>().ToList();
+        var addedOrRemovedRoots = unsaved.Where(entry => entry.State != EntityState.Modified && !entry.Metadata.IsOwned());
+        var addedOrRemoved = TrackedEntities.ToEntitySet(addedOrRemovedRoots.SelectMany(EntityMemberExtensions.WithOwned));
+        var checks = unsaved.Where(entry => !addedOrRemoved.Contains(entry.Entity)).Select(CreateCheck).OfType<Check>().ToList();
         await _rows.ReadAsync(checks.Select(check => check.Row), cancellationToken).ConfigureAwait(false);
         return [.. checks.Where(check => check.IsStale(_rows.Find(check.Row))).Select(check => check.Changed)];
     }
 
-    private Check? CheckOf(EntityEntry entry)
+    private Check? CreateCheck(EntityEntry entry)
     {
         if (!entry.Metadata.IsOwned())
-            return OfEntity(entry);
+            return CreateEntityCheck(entry);
 
-        return entry.Metadata.IsMappedToJson() ? OfJson(entry) : OfOwned(entry);
+        return entry.Metadata.IsMappedToJson() ? CreateJsonCheck(entry) : CreateOwnedCheck(entry);
     }
 
     private bool IsChanged(PropertyEntry property) =>
@@ -43,25 +43,25 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
         property.Metadata.IsShadowProperty() && history.WasNeverLoaded(property.EntityEntry) && _values.WasLoadedAs(property, property.Metadata.Sentinel);
 
     private bool Differ(List<PropertyEntry> properties, StoredRow row) =>
-        properties.Exists(property => !_values.WasLoadedAs(property, row.ValueOf(property.Metadata)));
+        properties.Exists(property => !_values.WasLoadedAs(property, row.GetValue(property.Metadata)));
 
-    private IEnumerable<PropertyEntry> NotSaved(EntityEntry entry) => entry.Properties.Where(property => !saved.Contains(entry, property.Metadata));
+    private IEnumerable<PropertyEntry> GetUnsavedProperties(EntityEntry entry) => entry.Properties.Where(property => !saved.Contains(entry, property.Metadata));
 
     // A deleted row isn't reported here, because the save itself then fails.
-    private Check? OfEntity(EntityEntry entry)
+    private Check? CreateEntityCheck(EntityEntry entry)
     {
-        var changed = NotSaved(entry).Where(IsChanged).ToList();
+        var changed = GetUnsavedProperties(entry).Where(IsChanged).ToList();
         var complexes = entry.Metadata.GetComplexProperties().Where(complex => !saved.Contains(entry, complex)).ToList();
         if (changed.Count + complexes.Count == 0)
             return null;
 
         var original = complexes.Count > 0 ? entry.OriginalValues.ToObject() : null;
         return new(entry, entry, row => row is not null && (Differ(changed, row)
-            || complexes.Exists(complex => ComplexValues.Conflict(complex, original!, entry.Entity, row.Entity, member => !saved.Contains(entry, member)))));
+            || complexes.Exists(complex => ComplexValues.HasConflict(complex, original!, entry.Entity, row.Entity, member => !saved.Contains(entry, member)))));
     }
 
     // A replaced object has two entries with one key. The deleted one has the values that were loaded.
-    private Check? OfOwned(EntityEntry owned)
+    private Check? CreateOwnedCheck(EntityEntry owned)
     {
         if (owned.State == EntityState.Added)
         {
@@ -71,14 +71,14 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
             return isFirst ? new(owned, owned, row => row is not null) : null;
         }
 
-        var overwritten = NotSaved(owned).Where(property => !property.Metadata.IsKey() && (owned.State == EntityState.Deleted || IsChanged(property))).ToList();
+        var overwritten = GetUnsavedProperties(owned).Where(property => !property.Metadata.IsKey() && (owned.State == EntityState.Deleted || IsChanged(property))).ToList();
         return overwritten.Count > 0 ? new(owned, owned, row => row is null || Differ(overwritten, row)) : null;
     }
 
     // A save might write the whole column, or address an element by its position. The column is therefore compared as one value.
-    private Check? OfJson(EntityEntry owned)
+    private Check? CreateJsonCheck(EntityEntry owned)
     {
-        if ((owned.State == EntityState.Modified && !owned.Properties.Any(IsChanged)) || Json.ColumnOf(owned) is not var (owner, column))
+        if ((owned.State == EntityState.Modified && !owned.Properties.Any(IsChanged)) || Json.FindColumn(owned) is not var (owner, column))
             return null;
         return _checkedJson.Add((owner, column)) ? new(owned, owner, row => row is not null && !Json.IsAsLoaded(owner, column, row.Entity)) : null;
     }

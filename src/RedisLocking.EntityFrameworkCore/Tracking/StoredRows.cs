@@ -10,7 +10,7 @@ internal sealed record StoredRow(object Entity, Dictionary<IProperty, object?>? 
 {
     public bool Has(IProperty property) => !property.IsShadowProperty() || ShadowValues is not null;
 
-    public object? ValueOf(IProperty property) => property.IsShadowProperty() ? ShadowValues![property] : property.ValueOf(Entity);
+    public object? GetValue(IProperty property) => property.IsShadowProperty() ? ShadowValues![property] : property.GetMemberValue(Entity);
 }
 
 /// <summary>
@@ -22,7 +22,7 @@ internal sealed class StoredRows(DbContext context)
     private readonly Dictionary<object, bool> _passesFilters = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Returns the row of an entry, or null if it no longer exists.</summary>
-    public StoredRow? Find(EntityEntry entry) => _rows.GetValueOrDefault((entry.Metadata, RowKey.Of(entry)));
+    public StoredRow? Find(EntityEntry entry) => _rows.GetValueOrDefault((entry.Metadata, RowKey.From(entry)));
 
     /// <summary>Returns whether an entry's row passes the query filters, or null if the filters weren't evaluated.</summary>
     public bool? PassesFilters(EntityEntry entry) => _passesFilters.TryGetValue(entry.Entity, out var passes) ? passes : null;
@@ -61,17 +61,17 @@ internal sealed class StoredRows(DbContext context)
     {
         var key = type.FindPrimaryKey()!.Properties;
         var rows = await QueryAsync(type, entries, ignoresFilters, cancellationToken).ConfigureAwait(false);
-        var keys = rows.ConvertAll(row => new RowKey(key, [.. key.Select(row.ValueOf)]));
-        foreach (var (row, ofRow) in rows.Zip(keys))
-            _rows[(type, ofRow)] = row;
-        if (type.IsOwned() || entries.Select(RowKey.Of).ToHashSet().IsSupersetOf(keys))
+        var keys = rows.ConvertAll(row => new RowKey(key, [.. key.Select(row.GetValue)]));
+        foreach (var (row, rowKey) in rows.Zip(keys))
+            _rows[(type, rowKey)] = row;
+        if (type.IsOwned() || entries.Select(RowKey.From).ToHashSet().IsSupersetOf(keys))
             return;
 
         // The database has matched a key that differs in .NET, for example in case. Only a query for a single key shows which entry that row belongs to.
         foreach (var entry in entries.FindAll(entry => Find(entry) is null))
         {
             if (await QueryAsync(type, [entry], ignoresFilters, cancellationToken).ConfigureAwait(false) is [var row])
-                _rows[(type, RowKey.Of(entry))] = row;
+                _rows[(type, RowKey.From(entry))] = row;
         }
     }
 
@@ -79,10 +79,10 @@ internal sealed class StoredRows(DbContext context)
     private async Task<List<StoredRow>> QueryAsync(IEntityType type, List<EntityEntry> entries, bool ignoresFilters, CancellationToken cancellationToken)
     {
         var query = new RowQuery(context, type) { IgnoresFilters = ignoresFilters };
-        var by = type.FindOwnership()?.Properties ?? type.FindPrimaryKey()!.Properties;
+        var keyProperties = type.FindOwnership()?.Properties ?? type.FindPrimaryKey()!.Properties;
         var shadows = type.GetProperties().Where(property => property.IsShadowProperty()).ToList();
-        var keys = entries.Select(entry => RowKey.Of(entry, by));
-        var rows = await query.ReadAsync(by, keys, shadows.Select(query.Read), cancellationToken).ConfigureAwait(false);
+        var keys = entries.Select(entry => RowKey.From(entry, keyProperties));
+        var rows = await query.ReadAsync(keyProperties, keys, shadows.Select(query.Read), cancellationToken).ConfigureAwait(false);
         return [.. rows.Where(row => row[0] is not null).Select(row => new StoredRow(row[0]!, shadows.Zip(row.Skip(1)).ToDictionary()))];
     }
 }

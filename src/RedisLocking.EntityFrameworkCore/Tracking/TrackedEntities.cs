@@ -13,7 +13,7 @@ internal static class TrackedEntities
     /// <summary>
     /// Returns the entries that a save would write. Changes aren't detected here if the application has turned off automatic change detection.
     /// </summary>
-    public static List<EntityEntry> Unsaved(DbContext context) => [.. context.ChangeTracker.Entries().Where(IsUnsaved)];
+    public static List<EntityEntry> GetUnsaved(DbContext context) => [.. context.ChangeTracker.Entries().Where(IsUnsaved)];
 
     // The states are listed explicitly, because a failed Attach leaves a detached entry in the change tracker.
     public static bool IsUnsaved(EntityEntry entry) => entry.State is EntityState.Added or EntityState.Modified or EntityState.Deleted;
@@ -22,7 +22,7 @@ internal static class TrackedEntities
     public static string Describe(IEnumerable<EntityEntry> unsaved) =>
         string.Join(", ", unsaved.Select(entry => $"{entry.Metadata.ShortName()} is {entry.State}").Distinct(StringComparer.Ordinal));
 
-    public static HashSet<object> Objects(IEnumerable<EntityEntry> entries) => new(entries.Select(entry => entry.Entity), ReferenceEqualityComparer.Instance);
+    public static HashSet<object> ToEntitySet(IEnumerable<EntityEntry> entries) => new(entries.Select(entry => entry.Entity), ReferenceEqualityComparer.Instance);
 
     /// <summary>
     /// Reloads every tracked entity, including its owned objects and loaded navigations. Unsaved changes are discarded, and added or removed entities are
@@ -68,7 +68,7 @@ internal static class TrackedEntities
         {
             List<EntityEntry> entries = [.. tracker.Entries()];
             foreach (var entry in entries.Where(entry => entry.State is EntityState.Added or EntityState.Deleted || only?.Contains(entry.Entity) == false))
-                EntityReload.Forget(entry);
+                EntityReload.Detach(entry);
 
             entries.RemoveAll(entry => entry.State == EntityState.Detached);
             if (entries.Count > 0)

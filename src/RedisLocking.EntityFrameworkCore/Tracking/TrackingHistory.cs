@@ -20,11 +20,11 @@ internal sealed class TrackingHistory
     private readonly HashSet<Guid> _rawQueries = [], _unfilteredQueries = [];
     private bool _canHideChanges;
 
-    public TrackingHistory(DbContext context, bool seesCommands)
+    public TrackingHistory(DbContext context, bool observesCommands)
     {
         Context = context;
         _rental = context.ContextId;
-        SeesCommands = seesCommands;
+        ObservesCommands = observesCommands;
         Filters = new FilterResults(context.Model);
         Sources = new RowSources(context);
         Lost = new LostChanges(Values);
@@ -36,7 +36,7 @@ internal sealed class TrackingHistory
     /// <summary>Gets whether the history is still valid. It's false after the context is returned to its pool, which removes the event handlers.</summary>
     public bool IsCurrent => _rental == Context.ContextId;
 
-    public bool SeesCommands { get; }
+    public bool ObservesCommands { get; }
 
     public LoadedValues Values { get; } = new();
 
@@ -52,19 +52,19 @@ internal sealed class TrackingHistory
     public bool IsGuarded { get; set; }
 
     /// <summary>Gets or sets a callback that fails the guarded transaction when a save is rejected.</summary>
-    public Action<Exception>? OnRefusal { get; set; }
+    public Action<Exception>? OnRejection { get; set; }
 
-    public void NoteCommand(Guid id, CommandSource source, string sql, bool ignoresFilters)
+    public void OnCommand(Guid id, CommandSource source, string sql, bool ignoresFilters)
     {
         if (source != CommandSource.LinqQuery)
-            Filters.NoteWrite(sql);
+            Filters.RecordWrite(sql);
         if (source == CommandSource.FromSqlQuery)
             _rawQueries.Add(id);
         else if (source == CommandSource.LinqQuery && ignoresFilters)
             _unfilteredQueries.Add(id);
     }
 
-    public void NoteRead(Guid command)
+    public void OnResultsRead(Guid command)
     {
         _rawQueries.Remove(command);
         _unfilteredQueries.Remove(command);
@@ -79,7 +79,7 @@ internal sealed class TrackingHistory
     /// <summary>Whether the context has inserted the entity after its first guard.</summary>
     public bool WasAdded(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is EntityState.Added;
 
-    public void NoteReloaded(EntityEntry entry, bool keepsChanges)
+    public void OnReloaded(EntityEntry entry, bool keepsChanges)
     {
         if (WasNeverLoaded(entry))
             _origins.Remove(entry.Entity);
@@ -93,12 +93,12 @@ internal sealed class TrackingHistory
         tracker.Tracked += (_, args) => OnTracked(args.Entry, args.FromQuery);
         tracker.StateChanged += OnStateChanged;
         Context.SavingChanges += OnSaving;
-        Context.SavedChanges += (_, _) => Values.NoteSaved();
+        Context.SavedChanges += (_, _) => Values.OnSaved();
 
         // If commands are observed, the history starts before the first one, so none of the existing entities came from a query.
         using var pause = new DetectionPause(tracker);
         foreach (var entry in tracker.Entries())
-            OnTracked(entry, fromQuery: !SeesCommands);
+            OnTracked(entry, fromQuery: !ObservesCommands);
     }
 
     private void OnTracked(EntityEntry entry, bool fromQuery)
@@ -109,9 +109,9 @@ internal sealed class TrackingHistory
         else if (!fromQuery && IsGuarded)
             _origins.TryAdd(entry.Entity, entry.State);
         if (fromQuery && _rawQueries.Count > 0)
-            Sources.NoteFromSql(entry.Metadata);
-        if (fromQuery && SeesCommands && _rawQueries.Count + _unfilteredQueries.Count == 0)
-            Filters.Note(entry, passes: true);
+            Sources.MarkLoadedFromSql(entry.Metadata);
+        if (fromQuery && ObservesCommands && _rawQueries.Count + _unfilteredQueries.Count == 0)
+            Filters.RecordResult(entry, passes: true);
         else
             Filters.Forget(entry);
 
@@ -130,7 +130,7 @@ internal sealed class TrackingHistory
             LeftUnsaved.Remove(args.Entry.Entity);
 
         if (args.NewState == EntityState.Modified)
-            Filters.NoteChange(args.Entry);
+            Filters.OnModified(args.Entry);
         else if (args.NewState == EntityState.Unchanged && IsGuarded)
             Values.RememberOriginals(args.Entry);
     }
@@ -144,11 +144,11 @@ internal sealed class TrackingHistory
         List<EntityEntry> entries = [.. Context.ChangeTracker.Entries()];
         if (Lost.Take(entries) is [_, ..] reasons)
         {
-            var refusal = new InvalidOperationException($"{Context.GetType().Name} cannot save. {string.Join(' ', reasons)}");
-            OnRefusal?.Invoke(refusal);
-            throw refusal;
+            var rejection = new InvalidOperationException($"{Context.GetType().Name} cannot save. {string.Join(' ', reasons)}");
+            OnRejection?.Invoke(rejection);
+            throw rejection;
         }
 
-        Values.NoteSaving(entries.Where(entry => entry.State is EntityState.Added or EntityState.Modified));
+        Values.OnSaving(entries.Where(entry => entry.State is EntityState.Added or EntityState.Modified));
     }
 }

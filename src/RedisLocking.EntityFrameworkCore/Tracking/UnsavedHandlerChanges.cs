@@ -22,7 +22,7 @@ internal sealed class UnsavedHandlerChanges
         if (areDiscarded)
             _discarded = TrackedEntities.Describe(unsaved);
         else
-            _entities = TrackedEntities.Objects(unsaved);
+            _entities = TrackedEntities.ToEntitySet(unsaved);
     }
 
     /// <summary>Call this when the application has reverted the changes of an entity, or tracks it again.</summary>
@@ -37,7 +37,7 @@ internal sealed class UnsavedHandlerChanges
         if (_entities is not { Count: > 0 } entities)
             return;
 
-        var included = TrackedEntities.Unsaved(context).FindAll(entry => entities.Contains(entry.Entity));
+        var included = TrackedEntities.GetUnsaved(context).FindAll(entry => entities.Contains(entry.Entity));
         if (included.Count > 0)
             throw CreateRejection(context, TrackedEntities.Describe(included));
         _entities = null;

@@ -21,7 +21,7 @@ internal sealed class ValueSnapshot
     {
         Property = property;
         _copy = property.GetValueComparer().Snapshot(value);
-        _fingerprint = ReferenceEquals(_copy, value) && CanHideChanges(property) ? FingerprintOf(property, value) : null;
+        _fingerprint = ReferenceEquals(_copy, value) && CanHideChanges(property) ? GetFingerprint(property, value) : null;
     }
 
     public IProperty Property { get; }
@@ -34,17 +34,17 @@ internal sealed class ValueSnapshot
         && (property.GetElementType() is null || property.GetValueConverter() is not null) && HasStoredForm(property);
 
     public static bool AreEqual(IProperty property, object? left, object? right) => property.GetValueComparer().Equals(left, right)
-        || (HasStoredForm(property) && FingerprintOf(property, left) is { } fingerprint && AreSame(fingerprint, FingerprintOf(property, right)));
+        || (HasStoredForm(property) && GetFingerprint(property, left) is { } fingerprint && AreSame(fingerprint, GetFingerprint(property, right)));
 
     /// <summary>
     /// Returns whether the value has a stable fingerprint. An encrypting converter can return a different result each time, so two reads might always differ.
     /// </summary>
     public static bool IsComparable(IProperty property, object? value) =>
-        !CanHideChanges(property) || AreSame(FingerprintOf(property, value), FingerprintOf(property, value));
+        !CanHideChanges(property) || AreSame(GetFingerprint(property, value), GetFingerprint(property, value));
 
     public bool Matches(object? value) => _fingerprint is null
         ? AreEqual(Property, _copy, value)
-        : AreSame(_fingerprint, FingerprintOf(Property, value)) || (!IsComparable(Property, value) && Property.GetValueComparer().Equals(_copy, value));
+        : AreSame(_fingerprint, GetFingerprint(Property, value)) || (!IsComparable(Property, value) && Property.GetValueComparer().Equals(_copy, value));
 
     // Npgsql maps any class to JSON without a converter.
     private static bool HasStoredForm(IProperty property) => property.ClrType == typeof(byte[])
@@ -52,7 +52,7 @@ internal sealed class ValueSnapshot
 
     private static bool AreSame(object? left, object? right) => StructuralComparisons.StructuralEqualityComparer.Equals(left, right);
 
-    private static object? FingerprintOf(IProperty property, object? value)
+    private static object? GetFingerprint(IProperty property, object? value)
     {
         try
         {

@@ -39,7 +39,7 @@ internal sealed partial class CleanupService(
         try
         {
             // Suppress any TransactionScope in which the host was started, because the service would inherit it.
-            using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+            using var suppressed = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
             var scope = scopes.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
             {

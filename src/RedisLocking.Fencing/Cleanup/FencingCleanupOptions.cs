@@ -6,7 +6,7 @@ namespace RedisLocking;
 public sealed class FencingCleanupOptions
 {
     /// <summary>Gets the minimum age at which a fence row can be removed: 2 days, which is twice the maximum TTL.</summary>
-    public static TimeSpan LeastFenceAge => FenceAge.Least;
+    public static TimeSpan LeastFenceAge => FenceAge.Min;
 
     /// <summary>Gets or sets the time between two runs. The first run occurs when the host starts.</summary>
     /// <value>1 s to 24 h. The default is 1 h.</value>
@@ -22,5 +22,5 @@ public sealed class FencingCleanupOptions
     /// Gets or sets how long the fence row of a lock is retained after its last use. A holder that was paused for longer might be able to write.
     /// </summary>
     /// <value>2 to 3,650 days. The default is 30 days.</value>
-    public TimeSpan KeepFencesFor { get; set => field = FenceAge.Checked(value, nameof(KeepFencesFor)); } = TimeSpan.FromDays(30);
+    public TimeSpan KeepFencesFor { get; set => field = FenceAge.Validate(value, nameof(KeepFencesFor)); } = TimeSpan.FromDays(30);
 }

@@ -21,7 +21,7 @@ public static class FencingCleanupServiceCollectionExtensions
         services.AddOptions<FencingCleanupOptions>().Validate<IServiceProvider>(
             (_, provider) => HasSqlTables(provider),
             $"{nameof(AddSqlCleanup)} needs a registered {nameof(SqlFence)} and its {nameof(DbDataSource)}, or a registered {nameof(SqlAnswerStore)}.");
-        return services.AddFencingCleanup(RemoveFencesAsync, configure).AddFencingCleanup(RemoveAnswersAsync);
+        return services.AddFencingCleanup(RemoveFencesAsync, configure).AddFencingCleanup(RemoveResponsesAsync);
     }
 
     /// <summary>Adds a cleanup step for a table or database that <see cref="AddSqlCleanup"/> doesn't cover.</summary>
@@ -47,15 +47,15 @@ public static class FencingCleanupServiceCollectionExtensions
     {
         using var scope = provider.CreateScope();
         return scope.ServiceProvider.GetService<SqlFence>() is null
-            ? FindAnswers(scope.ServiceProvider) is not null
+            ? FindResponseStore(scope.ServiceProvider) is not null
             : scope.ServiceProvider.GetService<DbDataSource>() is not null;
     }
 
-    private static SqlAnswerStore? FindAnswers(IServiceProvider services) =>
+    private static SqlAnswerStore? FindResponseStore(IServiceProvider services) =>
         services.GetService<SqlAnswerStore>() ?? services.GetService<IAnswerStore>() as SqlAnswerStore;
 
-    private static Task<long> RemoveAnswersAsync(IServiceProvider services, FencingCleanupOptions options, CancellationToken cancellationToken) =>
-        FindAnswers(services)?.RemoveOldRowsAsync(cancellationToken) ?? Task.FromResult(0L);
+    private static Task<long> RemoveResponsesAsync(IServiceProvider services, FencingCleanupOptions options, CancellationToken cancellationToken) =>
+        FindResponseStore(services)?.RemoveOldRowsAsync(cancellationToken) ?? Task.FromResult(0L);
 
     private static async Task<long> RemoveFencesAsync(IServiceProvider services, FencingCleanupOptions options, CancellationToken cancellationToken)
     {

@@ -7,12 +7,12 @@ internal static class FenceAge
 {
     // A row rejects the holders that lost the lock before it was written. Unless such a holder is paused, it detects the loss within one TTL, and the guard
     // then throws even without the row. The maximum TTL is 24 h, and the second day allows for pauses.
-    public static readonly TimeSpan Least = TimeSpan.FromDays(2);
+    public static readonly TimeSpan Min = TimeSpan.FromDays(2);
 
-    private static readonly TimeSpan Most = TimeSpan.FromDays(3650);
+    private static readonly TimeSpan Max = TimeSpan.FromDays(3650);
 
-    public static TimeSpan Checked(TimeSpan age, [CallerArgumentExpression(nameof(age))] string? name = null) =>
-        age >= Least && age <= Most
+    public static TimeSpan Validate(TimeSpan age, [CallerArgumentExpression(nameof(age))] string? name = null) =>
+        age >= Min && age <= Max
             ? age
             : throw new ArgumentOutOfRangeException(
                 name, age, "Fence rows must be retained for 2 to 3,650 days, because a previous lock holder could write after its row is removed.");

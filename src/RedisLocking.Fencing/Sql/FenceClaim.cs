@@ -9,14 +9,14 @@ internal sealed record FenceClaim(LockName Name, FencingToken Token, string Leas
     /// <summary>
     /// Returns one instance for each lock of the lease. They are sorted by name, so that two transactions with the same locks can't deadlock.
     /// </summary>
-    public static FenceClaim[] Of(ILockLease lease) =>
+    public static FenceClaim[] From(ILockLease lease) =>
         lease.Parts.Count == 0
-            ? [OfSingle(lease)]
-            : [.. lease.Parts.SelectMany(Of).OrderBy(claim => claim.Name.Value, StringComparer.Ordinal)];
+            ? [FromSingle(lease)]
+            : [.. lease.Parts.SelectMany(From).OrderBy(claim => claim.Name.Value, StringComparer.Ordinal)];
 
-    public static FenceClaim OfSingle(ILockLease single) => new(single.Name, single.FencingToken, single.LeaseId) { Lease = single };
+    public static FenceClaim FromSingle(ILockLease single) => new(single.Name, single.FencingToken, single.LeaseId) { Lease = single };
 
-    public LockLostException Refusal(SqlTable table) => new(
+    public LockLostException CreateRejection(SqlTable table) => new(
         Name,
         $"A write under lock '{Name}' was rejected because table '{table.Name}' has a newer fencing token than {Token}, or the same token from "
         + "another lease.");

@@ -9,12 +9,12 @@ namespace RedisLocking.Sql;
 internal sealed class IdleLimit(DbConnection connection, DbTransaction? transaction) : IAsyncDisposable
 {
     // The same range as for a TTL.
-    private static readonly TimeSpan Least = TimeSpan.FromMilliseconds(100), Most = TimeSpan.FromHours(24);
+    private static readonly TimeSpan Min = TimeSpan.FromMilliseconds(100), Max = TimeSpan.FromHours(24);
 
     private string? _undo;
 
-    public static TimeSpan Checked(TimeSpan idleLimit) =>
-        idleLimit >= Least && idleLimit <= Most
+    public static TimeSpan Validate(TimeSpan idleLimit) =>
+        idleLimit >= Min && idleLimit <= Max
             ? idleLimit
             : throw new ArgumentOutOfRangeException(nameof(idleLimit), idleLimit, "The idle limit must be 100 ms to 24 h.");
 
@@ -23,7 +23,7 @@ internal sealed class IdleLimit(DbConnection connection, DbTransaction? transact
         cancellationToken.ThrowIfCancellationRequested();
 
         // This call isn't cancelable, because the setting could otherwise be applied without a way to undo it. It doesn't wait for any lock.
-        if ((SqlDatabase.Of(connection) ?? table.Database) is { } database)
+        if ((SqlDatabase.Find(connection) ?? table.Database) is { } database)
             _undo = await database.LimitIdleTimeAsync(session, limit, CancellationToken.None).ConfigureAwait(false);
     }
 
@@ -42,7 +42,7 @@ internal sealed class IdleLimit(DbConnection connection, DbTransaction? transact
                 undone = Task.Run(() => session.ExecuteAsync(undo, [], CancellationToken.None));
             await undone.ConfigureAwait(false);
         }
-        catch (Exception failure) when (SqlSession.IsFailureOfConnection(failure))
+        catch (Exception failure) when (SqlSession.IsConnectionFailure(failure))
         {
             // The limit has probably terminated the connection. Throwing here would hide the outcome of the transaction.
         }

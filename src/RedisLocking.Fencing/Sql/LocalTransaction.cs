@@ -40,7 +40,7 @@ internal sealed class LocalTransaction : FencedTransaction
     public Task RollbackAsync() => Find(_transaction) is null ? Task.CompletedTask : _transaction.RollbackAsync(CancellationToken.None);
 
     /// <summary>Runs statements that are expected to fail. Returns their error, or null if they succeed.</summary>
-    public async Task<DbException?> FailAsync(string statements)
+    public async Task<DbException?> ExecuteExpectingErrorAsync(string statements)
     {
         try
         {
@@ -62,14 +62,14 @@ internal sealed class LocalTransaction : FencedTransaction
         {
             // The method depends on both the driver and the database. On MySQL, for example, no error aborts a whole transaction. The method for SQL Server
             // blocks the connection until it's closed, so it isn't used for a custom dialect, whose application doesn't expect that.
-            var database = SqlDatabase.Of(Connection);
-            var isCustomSqlServerDialect = database == SqlDatabase.SqlServer && SqlDatabase.Of(dialect) != database;
+            var database = SqlDatabase.Find(Connection);
+            var isCustomSqlServerDialect = database == SqlDatabase.SqlServer && SqlDatabase.Find(dialect) != database;
             if (database is null || isCustomSqlServerDialect)
                 await DoomByStatementAsync(dialect.Doom).ConfigureAwait(false);
             else
                 await database.DoomAsync(this).ConfigureAwait(false);
         }
-        catch (Exception failure) when (IsFailureOfConnection(failure))
+        catch (Exception failure) when (IsConnectionFailure(failure))
         {
             // The driver failed, so the database hasn't received the statement. It rolls back when the connection closes.
             await Connection.CloseAsync().ConfigureAwait(false);
@@ -85,8 +85,8 @@ internal sealed class LocalTransaction : FencedTransaction
         }
 
         // Only an error with a SQLSTATE comes from the database. If the next statement succeeds, that error hasn't aborted the transaction.
-        var hasDatabaseError = await FailAsync(statement).ConfigureAwait(false) is { SqlState: not null };
-        var isAborted = hasDatabaseError && await FailAsync("SELECT 1").ConfigureAwait(false) is not null;
+        var hasDatabaseError = await ExecuteExpectingErrorAsync(statement).ConfigureAwait(false) is { SqlState: not null };
+        var isAborted = hasDatabaseError && await ExecuteExpectingErrorAsync("SELECT 1").ConfigureAwait(false) is not null;
         if (!isAborted)
         {
             await RollbackAsync().ConfigureAwait(false);

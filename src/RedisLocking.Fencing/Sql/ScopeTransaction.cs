@@ -12,10 +12,10 @@ internal sealed class ScopeTransaction : FencedTransaction
     private ScopeTransaction(DbConnection connection, Transaction transaction)
         : base(connection, null) => _transaction = transaction;
 
-    public override bool IsOpen => StatusOf(_transaction) == TransactionStatus.Active;
+    public override bool IsOpen => GetStatus(_transaction) == TransactionStatus.Active;
 
     /// <summary>Returns the status of the transaction, or null if its scope is disposed.</summary>
-    public static TransactionStatus? StatusOf(Transaction transaction)
+    public static TransactionStatus? GetStatus(Transaction transaction)
     {
         try
         {
@@ -61,11 +61,11 @@ internal sealed class ScopeTransaction : FencedTransaction
         // The connection no longer belongs to the transaction, and would autocommit the next statements.
         if (Connection.State == ConnectionState.Open)
             await Connection.CloseAsync().ConfigureAwait(false);
-        Connection.StateChange += RefuseToOpenInScope;
+        Connection.StateChange += RejectOpenInScope;
     }
 
     // Dapper and EF Core reopen a closed connection. With Enlist=false, the driver wouldn't detect that the scope has failed.
-    private void RefuseToOpenInScope(object sender, StateChangeEventArgs change)
+    private void RejectOpenInScope(object sender, StateChangeEventArgs change)
     {
         if (change.CurrentState != ConnectionState.Open)
             return;
@@ -75,6 +75,6 @@ internal sealed class ScopeTransaction : FencedTransaction
             throw new TransactionAbortedException("A guard has failed in this TransactionScope, so its connection can write nothing more. Dispose the scope.");
         }
 
-        Connection.StateChange -= RefuseToOpenInScope;
+        Connection.StateChange -= RejectOpenInScope;
     }
 }

@@ -18,7 +18,7 @@ public sealed class SqlAnswerStore : IAnswerStore
     public const string DefaultTable = "idempotent_answers";
 
     // One of the conflicting statements always succeeds, so a few attempts are enough.
-    private const int Attempts = 5;
+    private const int MaxAttempts = 5;
 
     private readonly DbDataSource? _source;
     private readonly DbConnection? _borrowed;
@@ -44,7 +44,7 @@ public sealed class SqlAnswerStore : IAnswerStore
         ArgumentNullException.ThrowIfNull(database);
         ArgumentNullException.ThrowIfNull(dialect);
         _source = database;
-        _table = SqlTable.OfAnswers(TableName.Parse(table), dialect);
+        _table = SqlTable.ForResponses(TableName.Parse(table), dialect);
         _database = _table.Database ?? throw new ArgumentException(
             $"Storing responses requires a built-in dialect: PostgreSql, MySql, Sqlite or SqlServer. For another database, implement {nameof(IAnswerStore)}.",
             nameof(dialect));
@@ -97,15 +97,15 @@ public sealed class SqlAnswerStore : IAnswerStore
     /// <inheritdoc cref="KeepAsync(DbTransaction, AnswerToKeep, CancellationToken)"/>
     public Task<IAsyncDisposable> KeepAsync(
         DbTransaction transaction, AnswerToKeep answer, TimeSpan idleLimit, CancellationToken cancellationToken = default) =>
-        KeepCoreAsync(transaction, answer, IdleLimit.Checked(idleLimit), cancellationToken);
+        KeepCoreAsync(transaction, answer, IdleLimit.Validate(idleLimit), cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(answer);
-        return AskAsync(answer.Name, async session =>
+        return ExecuteAsync(answer.Name, async session =>
         {
-            var row = await FindRowAsync(session, _database.Answers.Keep, Values(answer), cancellationToken).ConfigureAwait(false);
+            var row = await FindRowAsync(session, _database.Responses.Store, Values(answer), cancellationToken).ConfigureAwait(false);
             return row is not null;
         }, cancellationToken);
     }
@@ -114,7 +114,7 @@ public sealed class SqlAnswerStore : IAnswerStore
     public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return AskAsync(name, session => FindCoreAsync(session, name, cancellationToken), cancellationToken);
+        return ExecuteAsync(name, session => FindCoreAsync(session, name, cancellationToken), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -122,12 +122,12 @@ public sealed class SqlAnswerStore : IAnswerStore
         LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return AskAsync(name, async session =>
+        return ExecuteAsync(name, async session =>
         {
             while (true)
             {
                 var values = Values(name, token, request, keepFor);
-                var row = await FindRowAsync(session, _database.Answers.Begin, values, cancellationToken).ConfigureAwait(false);
+                var row = await FindRowAsync(session, _database.Responses.Begin, values, cancellationToken).ConfigureAwait(false);
                 if (row is not null)
                     return new AnswerRecord(token, request, Answer: null);
 
@@ -146,41 +146,41 @@ public sealed class SqlAnswerStore : IAnswerStore
     public Task<long> RemoveOldRowsAsync(CancellationToken cancellationToken = default) =>
         WithConnectionAsync(connection => OldRows.RemoveAsync(connection, _table, "ends_at", TimeSpan.Zero, cancellationToken), cancellationToken);
 
-    private Task<IAsyncDisposable> KeepCoreAsync(DbTransaction transaction, AnswerToKeep answer, TimeSpan? idleLimit, CancellationToken cancellationToken)
+    private Task<IAsyncDisposable> KeepCoreAsync(DbTransaction transaction, AnswerToKeep response, TimeSpan? idleLimit, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        ArgumentNullException.ThrowIfNull(answer);
+        ArgumentNullException.ThrowIfNull(response);
         var open = LocalTransaction.Find(transaction)
             ?? throw new ArgumentException(
-                $"The transaction for the response of '{answer.Name}' has ended, or its connection is not open.", nameof(transaction));
-        var keep = _table.Fill(_database.InTransaction(_database.Answers.Keep));
+                $"The transaction for the response of '{response.Name}' has ended, or its connection is not open.", nameof(transaction));
+        var keep = _table.Fill(_database.InTransaction(_database.Responses.Store));
         return open.RunOrDoomAsync(_table, idleLimit, async () =>
         {
-            var row = await _table.UseAsync(open, () => open.FindAsync(keep, Values(answer), cancellationToken), cancellationToken).ConfigureAwait(false);
+            var row = await _table.UseAsync(open, () => open.FindAsync(keep, Values(response), cancellationToken), cancellationToken).ConfigureAwait(false);
             if (row is null)
             {
                 throw new LockLostException(
-                    answer.Name,
-                    $"The response for '{answer.Name}' was rejected because table '{Table}' has a request with a newer token than {answer.Token}.");
+                    response.Name,
+                    $"The response for '{response.Name}' was rejected because table '{Table}' has a request with a newer token than {response.Token}.");
             }
         }, cancellationToken);
     }
 
     private async Task<AnswerRecord?> FindCoreAsync(SqlSession session, LockName name, CancellationToken cancellationToken) =>
-        await FindRowAsync(session, _database.FindAnswer, [new("@name", _table.Key(name))], cancellationToken).ConfigureAwait(false) is { } row
-            ? new AnswerRecord(new FencingToken((long)row[0]), (byte[])row[1], row[2] is byte[] answer ? answer : default(ReadOnlyMemory<byte>?))
+        await FindRowAsync(session, _database.FindResponse, [new("@name", _table.Key(name))], cancellationToken).ConfigureAwait(false) is { } row
+            ? new AnswerRecord(new FencingToken((long)row[0]), (byte[])row[1], row[2] is byte[] response ? response : default(ReadOnlyMemory<byte>?))
             : null;
 
     private Task<object[]?> FindRowAsync(SqlSession session, string statements, SqlValue[] values, CancellationToken cancellationToken) =>
-        session.FindAsync(_table.Fill(_database.Alone(statements)), values, cancellationToken);
+        session.FindAsync(_table.Fill(_database.WithAutocommit(statements)), values, cancellationToken);
 
-    private SqlValue[] Values(AnswerToKeep answer) =>
-        [.. Values(answer.Name, answer.Token, answer.Request, answer.KeepFor), new("@answer", answer.Answer.ToArray())];
+    private SqlValue[] Values(AnswerToKeep response) =>
+        [.. Values(response.Name, response.Token, response.Request, response.KeepFor), new("@answer", response.Answer.ToArray())];
 
     private SqlValue[] Values(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor) =>
         [new("@name", _table.Key(name)), new("@token", token.Value), new("@request", request.ToArray()), SqlValue.Milliseconds(keepFor)];
 
-    private async ValueTask<T> AskAsync<T>(LockName name, Func<SqlSession, Task<T>> ask, CancellationToken cancellationToken)
+    private async ValueTask<T> ExecuteAsync<T>(LockName name, Func<SqlSession, Task<T>> operation, CancellationToken cancellationToken)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -189,12 +189,12 @@ public sealed class SqlAnswerStore : IAnswerStore
                 return await WithConnectionAsync(connection =>
                 {
                     var session = new SqlSession(connection);
-                    return _table.UseAsync(session, () => ask(session), cancellationToken);
+                    return _table.UseAsync(session, () => operation(session), cancellationToken);
                 }, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception failure) when (SqlSession.IsUnavailable(failure))
             {
-                if (attempt == Attempts || failure is not DbException error || !_database.IsConflict(error))
+                if (attempt == MaxAttempts || failure is not DbException error || !_database.IsConflict(error))
                     throw new LockUnavailableException(name, $"The response for '{name}' could not be read or stored: {failure.Message}", failure);
             }
         }
@@ -206,7 +206,7 @@ public sealed class SqlAnswerStore : IAnswerStore
             return await use(_borrowed!).ConfigureAwait(false);
 
         // The record must be committed immediately. In a TransactionScope around the request, that commit would also commit the application's writes.
-        using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+        using var suppressed = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
         var connection = await _source.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
         await using (connection.ConfigureAwait(false))
             return await use(connection).ConfigureAwait(false);

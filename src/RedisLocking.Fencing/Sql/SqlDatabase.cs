@@ -58,10 +58,10 @@ internal abstract class SqlDatabase
     /// </summary>
     public virtual string? DescribeSession => null;
 
-    public abstract AnswerStatements Answers { get; }
+    public abstract ResponseStatements Responses { get; }
 
     /// <summary>Gets a query that reads the idempotency record <c>@name</c>, unless it has expired.</summary>
-    public string FindAnswer => $"SELECT token, request, answer FROM {{table}} WHERE name = @name AND ends_at > {Now}";
+    public string FindResponse => $"SELECT token, request, answer FROM {{table}} WHERE name = @name AND ends_at > {Now}";
 
     /// <summary>Gets an expression for the database server's current time.</summary>
     public abstract string Now { get; }
@@ -75,21 +75,21 @@ internal abstract class SqlDatabase
     public virtual string? TableCheck => null;
 
     /// <summary>Returns the built-in database whose guard statement the dialect uses, or null for a custom dialect.</summary>
-    public static SqlDatabase? Of(SqlFenceDialect dialect) =>
+    public static SqlDatabase? Find(SqlFenceDialect dialect) =>
         Array.Find([PostgreSql, MySql, Sqlite, SqlServer], database => string.Equals(database.Guard, dialect.Guard, StringComparison.Ordinal));
 
     /// <summary>
     /// Returns the database of a known driver, or null. It's identified by the parameter type, because profilers wrap connections and commands but not
     /// parameters.
     /// </summary>
-    public static SqlDatabase? Of(DbConnection connection)
+    public static SqlDatabase? Find(DbConnection connection)
     {
         using var command = connection.CreateCommand();
-        return Of(command.CreateParameter());
+        return Find(command.CreateParameter());
     }
 
-    /// <inheritdoc cref="Of(DbConnection)"/>
-    public static SqlDatabase? Of(DbParameter parameter) => parameter.GetType().Namespace switch
+    /// <inheritdoc cref="Find(DbConnection)"/>
+    public static SqlDatabase? Find(DbParameter parameter) => parameter.GetType().Namespace switch
     {
         "Npgsql" => PostgreSql,
         "MySqlConnector" or "MySql.Data.MySqlClient" => MySql,
@@ -107,7 +107,7 @@ internal abstract class SqlDatabase
     }
 
     /// <summary>Whether the error means that the table is missing, or has other columns or another key.</summary>
-    public abstract bool IsOtherTable(DbException failure);
+    public abstract bool IsMissingOrInvalidTable(DbException failure);
 
     /// <summary>Returns whether the database has rolled back a statement because of a concurrent one, so that it can be retried.</summary>
     public virtual bool IsConflict(DbException failure) => false;
@@ -122,7 +122,7 @@ internal abstract class SqlDatabase
     public virtual int? ParameterSize(object value) => null;
 
     /// <summary>Adapts statements to run on a connection without a transaction.</summary>
-    public virtual string Alone(string statements) => statements;
+    public virtual string WithAutocommit(string statements) => statements;
 
     /// <summary>Adapts statements so that they fail outside of a transaction, for a driver that doesn't detect that the transaction has ended.</summary>
     public virtual string InTransaction(string statements) => statements;

@@ -18,7 +18,7 @@ public sealed class SqlFence
     public const string DefaultTable = "lock_fence";
 
     /// <summary>The value that is stored as the lease ID if the token was raised without a lease.</summary>
-    private const string RaisedBy = "raised";
+    private const string RaisedLeaseId = "raised";
 
     private readonly SqlTable _table;
 
@@ -30,7 +30,7 @@ public sealed class SqlFence
     /// <param name="dialect">The SQL dialect of the database, or null for PostgreSQL.</param>
     /// <exception cref="ArgumentException"><paramref name="table"/> is not a valid name.</exception>
     public SqlFence(string table = DefaultTable, SqlFenceDialect? dialect = null)
-        : this(SqlTable.OfFences(TableName.Parse(table), dialect ?? SqlFenceDialect.PostgreSql))
+        : this(SqlTable.ForFences(TableName.Parse(table), dialect ?? SqlFenceDialect.PostgreSql))
     {
     }
 
@@ -51,7 +51,7 @@ public sealed class SqlFence
     /// <exception cref="DbException">The database rejected the statement, for example because the user can't create tables.</exception>
     /// <exception cref="InvalidOperationException">The dialect doesn't match the connection.</exception>
     public async Task EnsureTableAsync(DbConnection connection, CancellationToken cancellationToken = default) =>
-        await _table.EnsureAsync(Open(connection), CreateTableScript, cancellationToken).ConfigureAwait(false);
+        await _table.EnsureAsync(RequireOpen(connection), CreateTableScript, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Records the lease's fencing token in the transaction, and throws if a newer holder has recorded its token. The lock's fence row remains locked until
@@ -72,7 +72,7 @@ public sealed class SqlFence
     public Task GuardAsync(DbTransaction transaction, ILockLease lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
-        return GuardCoreAsync(Open(transaction, lease.Name), lease, idleLimit: null, cancellationToken);
+        return GuardCoreAsync(RequireOpen(transaction, lease.Name), lease, idleLimit: null, cancellationToken);
     }
 
     /// <summary>
@@ -90,7 +90,7 @@ public sealed class SqlFence
     public Task<IAsyncDisposable> GuardAsync(DbTransaction transaction, ILockLease lease, TimeSpan idleLimit, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
-        return GuardCoreAsync(Open(transaction, lease.Name), lease, IdleLimit.Checked(idleLimit), cancellationToken);
+        return GuardCoreAsync(RequireOpen(transaction, lease.Name), lease, IdleLimit.Validate(idleLimit), cancellationToken);
     }
 
     /// <summary>
@@ -110,7 +110,7 @@ public sealed class SqlFence
     public Task GuardAsync(DbConnection connection, ILockLease lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
-        return GuardCoreAsync(ScopeTransaction.Join(Open(connection), lease.Name), lease, idleLimit: null, cancellationToken);
+        return GuardCoreAsync(ScopeTransaction.Join(RequireOpen(connection), lease.Name), lease, idleLimit: null, cancellationToken);
     }
 
     /// <summary>
@@ -126,7 +126,7 @@ public sealed class SqlFence
     public Task<IAsyncDisposable> GuardAsync(DbConnection connection, ILockLease lease, TimeSpan idleLimit, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
-        return GuardCoreAsync(ScopeTransaction.Join(Open(connection), lease.Name), lease, IdleLimit.Checked(idleLimit), cancellationToken);
+        return GuardCoreAsync(ScopeTransaction.Join(RequireOpen(connection), lease.Name), lease, IdleLimit.Validate(idleLimit), cancellationToken);
     }
 
     /// <summary>
@@ -142,8 +142,8 @@ public sealed class SqlFence
     public Task RaiseAsync(DbTransaction transaction, LockName name, FencingToken token, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        var open = Open(transaction, name);
-        return open.RunOrDoomAsync(_table, idleLimit: null, () => FindRefusedAsync(open, [new(name, token, RaisedBy)], cancellationToken), cancellationToken);
+        var open = RequireOpen(transaction, name);
+        return open.RunOrDoomAsync(_table, idleLimit: null, () => FindRejectedAsync(open, [new(name, token, RaisedLeaseId)], cancellationToken), cancellationToken);
     }
 
     /// <summary>
@@ -160,16 +160,16 @@ public sealed class SqlFence
     /// <exception cref="NotSupportedException">The dialect is not a built-in one.</exception>
     /// <exception cref="DbException">The database rejected the statement, for example because the user can't delete rows.</exception>
     public Task<long> RemoveOldRowsAsync(DbConnection connection, TimeSpan olderThan, CancellationToken cancellationToken = default) =>
-        OldRows.RemoveAsync(Open(connection), _table, "guarded_at", FenceAge.Checked(olderThan), cancellationToken);
+        OldRows.RemoveAsync(RequireOpen(connection), _table, "guarded_at", FenceAge.Validate(olderThan), cancellationToken);
 
-    internal static LocalTransaction Open(DbTransaction transaction, LockName name)
+    internal static LocalTransaction RequireOpen(DbTransaction transaction, LockName name)
     {
         ArgumentNullException.ThrowIfNull(transaction);
         return LocalTransaction.Find(transaction)
             ?? throw new ArgumentException($"The transaction to guard with lock '{name}' has ended, or its connection is not open.", nameof(transaction));
     }
 
-    private DbConnection Open(DbConnection connection)
+    private DbConnection RequireOpen(DbConnection connection)
     {
         ArgumentNullException.ThrowIfNull(connection);
         return connection.State == ConnectionState.Open
@@ -181,30 +181,30 @@ public sealed class SqlFence
         transaction.RunOrDoomAsync(_table, idleLimit, async () =>
         {
             lease.ThrowIfLost();
-            List<FenceClaim> toRaise = [];
-            var claims = FenceClaim.Of(lease);
+            List<FenceClaim> toRecord = [];
+            var claims = FenceClaim.From(lease);
             foreach (var claim in claims)
             {
-                if (!await PassesBesideAsync(transaction, claim, cancellationToken).ConfigureAwait(false))
-                    toRaise.Add(claim);
+                if (!await IsGuardedByOtherTransactionAsync(transaction, claim, cancellationToken).ConfigureAwait(false))
+                    toRecord.Add(claim);
             }
 
-            if (toRaise.Count > 0 && await FindRefusedAsync(transaction, [.. toRaise], cancellationToken).ConfigureAwait(false) is { } refused)
-                throw refused.Refusal(_table);
+            if (toRecord.Count > 0 && await FindRejectedAsync(transaction, [.. toRecord], cancellationToken).ConfigureAwait(false) is { } rejected)
+                throw rejected.CreateRejection(_table);
             foreach (var claim in claims)
             {
-                var state = DatabaseClaim.Of(claim.Lease!, transaction.Connection, _table);
+                var state = LeaseFenceState.GetOrCreate(claim.Lease!, transaction.Connection, _table);
                 state.HasGuarded = true;
-                state.Add(new RowHolder(transaction.Connection, () => transaction.IsOpen, IsExclusive: toRaise.Contains(claim), IsAutomatic: false));
+                state.Add(new RowHolder(transaction.Connection, () => transaction.IsOpen, IsExclusive: toRecord.Contains(claim), IsAutomatic: false));
             }
         }, cancellationToken);
 
     // GuardOwnTransactions might have locked the row in another transaction of the same request. That lock already blocks other holders, and waiting for it
     // would deadlock the request.
-    private async Task<bool> PassesBesideAsync(FencedTransaction transaction, FenceClaim claim, CancellationToken cancellationToken)
+    private async Task<bool> IsGuardedByOtherTransactionAsync(FencedTransaction transaction, FenceClaim claim, CancellationToken cancellationToken)
     {
-        var holders = await DatabaseClaim.Of(claim.Lease!, transaction.Connection, _table)
-            .ConfirmHoldersBesideAsync(transaction, _table, claim.Name, cancellationToken).ConfigureAwait(false);
+        var holders = await LeaseFenceState.GetOrCreate(claim.Lease!, transaction.Connection, _table)
+            .ConfirmOtherHoldersAsync(transaction, _table, claim.Name, cancellationToken).ConfigureAwait(false);
         holders.RemoveAll(holder => !holder.IsAutomatic);
         if (holders.Count == 0 || _table.Database is not { } database)
             return false;
@@ -215,7 +215,7 @@ public sealed class SqlFence
         return isExclusive ? row is null : row is not null;
     }
 
-    internal Task<FenceClaim?> FindRefusedAsync(FencedTransaction transaction, FenceClaim[] claims, CancellationToken cancellationToken) =>
+    internal Task<FenceClaim?> FindRejectedAsync(FencedTransaction transaction, FenceClaim[] claims, CancellationToken cancellationToken) =>
         _table.UseAsync(
             transaction,
             () => _table.Database?.GuardAsync(transaction, _table, claims, cancellationToken)

@@ -13,16 +13,16 @@ public sealed record SqlFenceDialect
     public const string TablePlaceholder = "{table}";
 
     /// <summary>Gets the dialect for PostgreSQL 10 and later.</summary>
-    public static SqlFenceDialect PostgreSql { get; } = Of(SqlDatabase.PostgreSql);
+    public static SqlFenceDialect PostgreSql { get; } = Create(SqlDatabase.PostgreSql);
 
     /// <summary>Gets the dialect for MySQL 8 and MariaDB 10.6 and later, with MySqlConnector or MySql.Data.</summary>
-    public static SqlFenceDialect MySql { get; } = Of(SqlDatabase.MySql);
+    public static SqlFenceDialect MySql { get; } = Create(SqlDatabase.MySql);
 
     /// <summary>Gets the dialect for SQLite 3.35 and later, with Microsoft.Data.Sqlite.</summary>
-    public static SqlFenceDialect Sqlite { get; } = Of(SqlDatabase.Sqlite);
+    public static SqlFenceDialect Sqlite { get; } = Create(SqlDatabase.Sqlite);
 
     /// <summary>Gets the dialect for SQL Server 2016 and later and Azure SQL, with Microsoft.Data.SqlClient.</summary>
-    public static SqlFenceDialect SqlServer { get; } = Of(SqlDatabase.SqlServer);
+    public static SqlFenceDialect SqlServer { get; } = Create(SqlDatabase.SqlServer);
 
     /// <summary>
     /// Gets the SQL that checks a lease and locks the row of the resource until the transaction ends. The lease passes if the row is missing, has a smaller
@@ -51,11 +51,11 @@ public sealed record SqlFenceDialect
     /// <value>The default always returns false, so that callers receive the original database error.</value>
     public Func<DbException, bool> IsNoFenceTable { get; init; } = static _ => false;
 
-    private static SqlFenceDialect Of(SqlDatabase database) => new()
+    private static SqlFenceDialect Create(SqlDatabase database) => new()
     {
         Guard = database.Guard,
         CreateTable = database.ReadScript(SqlFence.DefaultTable),
         Doom = database.Doom,
-        IsNoFenceTable = database.IsOtherTable,
+        IsNoFenceTable = database.IsMissingOrInvalidTable,
     };
 }

@@ -9,7 +9,7 @@ namespace RedisLocking.Sql;
 [SuppressMessage("Security", "CA2100", Justification = "The statements are the dialect's and the table's name is checked; values are parameters.")]
 internal class SqlSession(DbConnection connection, DbTransaction? transaction = null)
 {
-    private string _prefix = "", _appendix = "";
+    private string _prefix = "", _suffix = "";
 
     public DbConnection Connection => connection;
 
@@ -20,10 +20,10 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
     public int? CommandTimeout { get; set; }
 
     /// <summary>Gets or sets whether queries use the driver's synchronous methods.</summary>
-    public bool Blocks { get; set; }
+    public bool IsSynchronous { get; set; }
 
     /// <summary>Returns whether the connection is broken or busy, or the database has returned an error.</summary>
-    public static bool IsFailureOfConnection(Exception failure) => failure is InvalidOperationException || IsUnavailable(failure);
+    public static bool IsConnectionFailure(Exception failure) => failure is InvalidOperationException || IsUnavailable(failure);
 
     /// <summary>
     /// Returns whether the database didn't respond or returned an error. Drivers don't wrap all network errors in a <see cref="DbException"/>.
@@ -34,7 +34,7 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
     public void PrependToNext(string statements) => _prefix = $"{statements};\n";
 
     /// <summary>Sends a statement after the next command, in the same round trip.</summary>
-    public void AppendToNext(string statement) => _appendix = $"\n;{statement}";
+    public void AppendToNext(string statement) => _suffix = $"\n;{statement}";
 
     /// <summary>Returns the first row of each result, or null for a result without rows. Reads to the end, so that no error is missed.</summary>
     [SuppressMessage("Performance", "CA1849", Justification = "The caller has requested synchronous execution.")]
@@ -43,7 +43,7 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
         var command = CreateCommand(text, values);
         await using (command.ConfigureAwait(false))
         {
-            var reader = Blocks ? command.ExecuteReader() : await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
+            var reader = IsSynchronous ? command.ExecuteReader() : await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
             await using (reader.ConfigureAwait(false))
             {
                 List<object[]?> rows = [];
@@ -51,10 +51,10 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
                 {
                     if (reader.FieldCount == 0)
                         continue;
-                    var hasRow = Blocks ? reader.Read() : await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+                    var hasRow = IsSynchronous ? reader.Read() : await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
                     rows.Add(hasRow ? [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetValue)] : null);
                 }
-                while (Blocks ? reader.NextResult() : await reader.NextResultAsync(cancellationToken).ConfigureAwait(false));
+                while (IsSynchronous ? reader.NextResult() : await reader.NextResultAsync(cancellationToken).ConfigureAwait(false));
                 return rows;
             }
         }
@@ -76,9 +76,9 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
     {
         var command = connection.CreateCommand();
         command.Transaction = transaction;
-        command.CommandText = _prefix + text + _appendix;
+        command.CommandText = _prefix + text + _suffix;
         _prefix = "";
-        _appendix = "";
+        _suffix = "";
         if (CommandTimeout is { } seconds)
             command.CommandTimeout = seconds;
         foreach (var (name, value) in values)
@@ -87,7 +87,7 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
             parameter.ParameterName = name;
             parameter.DbType = value switch { long => DbType.Int64, byte[] => DbType.Binary, _ => DbType.String };
             parameter.Value = value;
-            if (SqlDatabase.Of(parameter)?.ParameterSize(value) is { } size)
+            if (SqlDatabase.Find(parameter)?.ParameterSize(value) is { } size)
                 parameter.Size = size;
             command.Parameters.Add(parameter);
         }

@@ -14,7 +14,7 @@ internal sealed class SqlTable
     private SqlTable(TableName name, SqlFenceDialect dialect, string keyColumn, string kind, string remedy)
     {
         Dialect = dialect;
-        Database = SqlDatabase.Of(dialect);
+        Database = SqlDatabase.Find(dialect);
         KeyColumn = keyColumn;
         _name = name;
         _kind = kind;
@@ -33,14 +33,14 @@ internal sealed class SqlTable
     /// <summary>Identifies the table within a database, even if its name is quoted or includes the default schema.</summary>
     public string Identity => $"{(_name.Schema is "public" or "dbo" ? "" : _name.Schema)}\n{_name.Table}";
 
-    public static SqlTable OfFences(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
-        new(name, dialect, "resource", "fence table", remedy ?? CreateWith(nameof(SqlFence)));
+    public static SqlTable ForFences(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
+        new(name, dialect, "resource", "fence table", remedy ?? GetDefaultRemedy(nameof(SqlFence)));
 
-    public static SqlTable OfAnswers(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
-        new(name, dialect, "name", "response table", remedy ?? CreateWith(nameof(SqlAnswerStore)));
+    public static SqlTable ForResponses(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
+        new(name, dialect, "name", "response table", remedy ?? GetDefaultRemedy(nameof(SqlAnswerStore)));
 
     /// <summary>Identifies the table among all databases. The connection must be open.</summary>
-    public string PlaceOn(DbConnection connection) => $"{connection.DataSource}\n{connection.Database}\n{Identity}";
+    public string GetLocation(DbConnection connection) => $"{connection.DataSource}\n{connection.Database}\n{Identity}";
 
     /// <summary>Replaces the table placeholder in a statement, including where it appears in a string literal.</summary>
     public string Fill(string statement) => statement
@@ -66,7 +66,7 @@ internal sealed class SqlTable
         }
         catch (Exception failure) when (FindOtherDatabase(connection, failure) is { } actual)
         {
-            throw new InvalidOperationException(DoesNotFit(actual), failure);
+            throw new InvalidOperationException(DescribeDialectMismatch(actual), failure);
         }
     }
 
@@ -86,7 +86,7 @@ internal sealed class SqlTable
         }
         catch (Exception failure) when (FindOtherDatabase(session.Connection, failure) is { } actual)
         {
-            throw new InvalidOperationException(DoesNotFit(actual), failure);
+            throw new InvalidOperationException(DescribeDialectMismatch(actual), failure);
         }
         catch (DbException failure) when (Dialect.IsNoFenceTable(failure))
         {
@@ -100,22 +100,22 @@ internal sealed class SqlTable
         }
     }
 
-    private static string CreateWith(string owner) =>
+    private static string GetDefaultRemedy(string owner) =>
         $"Create it with {owner}.{nameof(SqlFence.EnsureTableAsync)}, or run {nameof(SqlFence.CreateTableScript)} among your migrations.";
 
     // The dialect is checked only after a failure, because a dialect can work on a database that it wasn't written for.
     private SqlDatabase? FindOtherDatabase(DbConnection connection, Exception failure) =>
-        failure is not OperationCanceledException && Database is not null && SqlDatabase.Of(connection) is { } actual && actual != Database ? actual : null;
+        failure is not OperationCanceledException && Database is not null && SqlDatabase.Find(connection) is { } actual && actual != Database ? actual : null;
 
-    private string DoesNotFit(SqlDatabase actual) =>
+    private string DescribeDialectMismatch(SqlDatabase actual) =>
         $"The dialect for '{Name}' is {Database!.Name}, which does not fit the connection. Pass 'dialect: {nameof(SqlFenceDialect)}.{actual.Name}'.";
 
     private async Task CheckOnceAsync(SqlSession session, CancellationToken cancellationToken)
     {
         if (Database?.TableCheck is not { } check)
             return;
-        var place = (session.Connection.DataSource, session.Connection.Database);
-        if (_checked.ContainsKey(place))
+        var location = (session.Connection.DataSource, session.Connection.Database);
+        if (_checked.ContainsKey(location))
             return;
 
         SqlValue[] values = [new("@schema", _name.Schema), new("@table", _name.Table), new("@key", KeyColumn)];
@@ -125,6 +125,6 @@ internal sealed class SqlTable
                 $"'{Name}' is not a {_kind}: it needs the engine InnoDB, and '{KeyColumn} varbinary(2048)' as its primary key. Drop it. {_remedy}");
         }
 
-        _checked[place] = true;
+        _checked[location] = true;
     }
 }

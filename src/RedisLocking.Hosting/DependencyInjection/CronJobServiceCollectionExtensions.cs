@@ -37,8 +37,8 @@ public static class CronJobServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(name);
         var options = new CronJobOptions();
         configure?.Invoke(options);
-        if (options.FindMistake() is { } mistake)
-            throw new ArgumentException($"Job '{name}': {mistake}", nameof(configure));
+        if (options.Validate() is { } error)
+            throw new ArgumentException($"Job '{name}': {error}", nameof(configure));
         var schedule = ParseSchedule(name, cron, options.TimeZone);
         if (services.Any(service => service.IsKeyedService && service.ServiceType == typeof(CronSchedule) && Equals(service.ServiceKey, name.Value)))
             throw new ArgumentException($"A job named '{name}' is already registered. Each job needs its own name.", nameof(name));
@@ -53,17 +53,17 @@ public static class CronJobServiceCollectionExtensions
 
     private static CronJobHost CreateHost(IServiceProvider services, LockName name, CronSchedule schedule, CronJobOptions options, ScopedJob work)
     {
-        var all = services.GetService<IOptions<JobSchedulerOptions>>()?.Value ?? new JobSchedulerOptions();
-        var scheduler = FindScheduler(all.Application, services.GetService<IHostEnvironment>()) with { Schedule = schedule.Text };
-        var job = new CronJob(AddPrefix(all.NamePrefix, name), schedule, scheduler, options, work);
-        var shared = new FromProvider<IDistributedJob>(services, options.ProviderKey, job.Name, () => services.GetLocks(options.ProviderKey)
+        var schedulerOptions = services.GetService<IOptions<JobSchedulerOptions>>()?.Value ?? new JobSchedulerOptions();
+        var scheduler = CreateScheduler(schedulerOptions.Application, services.GetService<IHostEnvironment>()) with { Schedule = schedule.Text };
+        var job = new CronJob(AddPrefix(schedulerOptions.NamePrefix, name), schedule, scheduler, options, work);
+        var distributedJob = new ProviderDependent<IDistributedJob>(services, options.ProviderKey, job.Name, () => services.GetLocks(options.ProviderKey)
             .Job(job.Name, new JobOptions { MaxAttempts = options.MaxAttempts, Wait = options.Wait, Lease = options.Lease, Scheduler = scheduler }));
         return new CronJobHost(
-            job, shared, services.GetRequiredService<JobMetrics>(), services.GetService<IHostApplicationLifetime>(), services.GetTime(), services.GetLogger());
+            job, distributedJob, services.GetRequiredService<JobMetrics>(), services.GetService<IHostApplicationLifetime>(), services.GetTime(), services.GetLogger());
     }
 
     // A missing configuration value can be bound as an empty string.
-    private static JobScheduler FindScheduler(string? application, IHostEnvironment? host)
+    private static JobScheduler CreateScheduler(string? application, IHostEnvironment? host)
     {
         if (!string.IsNullOrEmpty(application))
             return ReadOption(nameof(JobSchedulerOptions.Application), () => new JobScheduler(application));
@@ -81,9 +81,9 @@ public static class CronJobServiceCollectionExtensions
         {
             return read();
         }
-        catch (ArgumentException mistake)
+        catch (ArgumentException error)
         {
-            throw new InvalidOperationException($"{nameof(JobSchedulerOptions)}.{option} is invalid. {mistake.Message}", mistake);
+            throw new InvalidOperationException($"{nameof(JobSchedulerOptions)}.{option} is invalid. {error.Message}", error);
         }
     }
 
@@ -93,9 +93,9 @@ public static class CronJobServiceCollectionExtensions
         {
             return CronSchedule.Parse(cron, timeZone);
         }
-        catch (FormatException mistake)
+        catch (FormatException error)
         {
-            throw new ArgumentException($"Job '{name}': {mistake.Message}", mistake);
+            throw new ArgumentException($"Job '{name}': {error.Message}", error);
         }
     }
 }

@@ -46,7 +46,7 @@ public static class LeaderElectionServiceCollectionExtensions
             .AddKeyedSingleton<ILeadershipStatus>(election.Value, status)
             .AddSingleton<ILeadershipStatus>(status)
             .AddSingleton<IHostedService>(provider => new LeaderElectedHost(
-                new FromProvider<IElection>(
+                new ProviderDependent<IElection>(
                     provider, options.ProviderKey, election, () => provider.GetLocks(options.ProviderKey).Election(election, options.Lease)),
                 options,
                 provider.GetRequiredService<TService>(),

@@ -24,7 +24,7 @@ namespace RedisLocking.Elections;
 /// </list>
 /// </remarks>
 internal sealed class LeaderElectedHost(
-    FromProvider<IElection> election,
+    ProviderDependent<IElection> election,
     LeaderElectionOptions options,
     ILeaderElectedService service,
     LeadershipStatus status,
@@ -42,7 +42,7 @@ internal sealed class LeaderElectedHost(
         return Task.CompletedTask;
     }
 
-    protected override void WarnOfLongStart(TimeSpan waited) => logger.WaitsForStart($"The candidate for '{election.Name}'", waited);
+    protected override void LogSlowStartup(TimeSpan waited) => logger.WaitsForStart($"The candidate for '{election.Name}'", waited);
 
     protected override async Task RunAsync(CancellationToken stoppingToken)
     {
@@ -73,17 +73,17 @@ internal sealed class LeaderElectedHost(
         catch (Exception unavailable) when (unavailable is LockUnavailableException || !election.IsCreated)
         {
             status.RecordFailure(unavailable);
-            var pause = _backoff.Next();
-            logger.CannotCampaign(election.Name, unavailable.Message, pause);
-            await Task.Delay(pause, Time, stoppingToken).ConfigureAwait(false);
+            var delay = _backoff.Next();
+            logger.CannotCampaign(election.Name, unavailable.Message, delay);
+            await Task.Delay(delay, Time, stoppingToken).ConfigureAwait(false);
             return null;
         }
     }
 
     private async Task LeadAsync(ILeadership leadership, CancellationToken stoppingToken)
     {
-        var began = Time.GetTimestamp();
-        TimeSpan pause;
+        var startedAt = Time.GetTimestamp();
+        TimeSpan delay;
         await using (leadership.ConfigureAwait(false))
         {
             logger.Leads(election.Name, leadership.FencingToken, _name);
@@ -96,34 +96,34 @@ internal sealed class LeaderElectedHost(
                 return;
             }
 
-            _backoff.ReportLeadership(Time.GetElapsedTime(began));
+            _backoff.ReportLeadership(Time.GetElapsedTime(startedAt));
             if (leadership.Lost.IsCancellationRequested && failure is (null or OperationCanceledException or LockLostException))
             {
                 logger.Lost(election.Name, leadership.FencingToken, _name);
                 return;
             }
 
-            pause = _backoff.Next();
+            delay = _backoff.Next();
             if (failure is null)
             {
-                logger.Ended(election.Name, _name, pause);
+                logger.Ended(election.Name, _name, delay);
             }
             else
             {
                 status.RecordFailure(failure);
-                logger.Failed(failure, election.Name, _name, pause);
+                logger.Failed(failure, election.Name, _name, delay);
             }
         }
 
         // The delay follows the resignation, so that another candidate can become the leader in the meantime.
-        await Task.Delay(pause, Time, stoppingToken).ConfigureAwait(false);
+        await Task.Delay(delay, Time, stoppingToken).ConfigureAwait(false);
     }
 
     [SuppressMessage("Design", "CA1031", Justification = "Exceptions of the service are logged and must not stop the application.")]
     private async Task<Exception?> RunServiceAsync(ILeadership leadership, CancellationToken stoppingToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, stoppingToken);
-        using var reminder = new StopReminder(() => logger.IgnoresCancellation(election.Name, _name, StopReminder.Patience), Time, stop.Token);
+        using var slowStopWarning = new SlowStopWarning(() => logger.IgnoresCancellation(election.Name, _name, SlowStopWarning.GracePeriod), Time, stop.Token);
         try
         {
             await service.ExecuteAsync(leadership, stop.Token).ConfigureAwait(false);

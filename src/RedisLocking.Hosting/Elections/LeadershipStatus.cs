@@ -8,16 +8,16 @@ internal sealed class LeadershipStatus(LockName election) : ILeadershipStatus
 
     public LockName Election => election;
 
-    public bool IsLeader => Now is not null;
+    public bool IsLeader => Current is not null;
 
-    public FencingToken? FencingToken => Now?.Lease.FencingToken;
+    public FencingToken? FencingToken => Current?.Lease.FencingToken;
 
-    public DateTimeOffset? Since => Now?.Since;
+    public DateTimeOffset? Since => Current?.Since;
 
     public Exception? LastFailure => _failure;
 
     // A cancellation token reports the cancellation before its callbacks run, so this property is already null in the callbacks for a loss.
-    private Leading? Now => _leading is { Lease.Lost.IsCancellationRequested: false } leading ? leading : null;
+    private Leading? Current => _leading is { Lease.Lost.IsCancellationRequested: false } leading ? leading : null;
 
     public void StartLeading(ILeadership lease, DateTimeOffset since)
     {

@@ -27,10 +27,10 @@ internal static class ClockChanges
     }
 
     /// <summary>If the local time is repeated because the clocks were set back, returns its first instance. Otherwise, returns null.</summary>
-    public static DateTimeOffset? FindFirstPass(this TimeZoneInfo zone, DateTimeOffset time)
+    public static DateTimeOffset? FindFirstInstance(this TimeZoneInfo zone, DateTimeOffset time)
     {
-        var former = zone.GetUtcOffset(time - Day);
-        var earlier = time - (former - zone.GetUtcOffset(time));
-        return earlier < time && zone.GetUtcOffset(earlier) == former ? earlier : null;
+        var previousOffset = zone.GetUtcOffset(time - Day);
+        var earlier = time - (previousOffset - zone.GetUtcOffset(time));
+        return earlier < time && zone.GetUtcOffset(earlier) == previousOffset ? earlier : null;
     }
 }

@@ -12,7 +12,7 @@ namespace RedisLocking.Jobs;
 internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProvider time, ILogger logger)
 {
     /// <summary>How long the work can continue after its lease is lost, before the schedule proceeds without it.</summary>
-    private static readonly TimeSpan TimeToStop = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>How often a run is checked for delaying the schedule. If a shorter run causes skips, the warnings about those skips reveal it.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
@@ -27,8 +27,8 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
     public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
     {
         logger.JobStarts(job.Name, run.Occurrence, run.Attempt, run.FencingToken);
-        if (job.Options.MissedRuns == MissedRuns.Skip && Now - run.Occurrence > CronPlanner.Grace)
-            logger.JobStartsLate(job.Name, run.Occurrence, Rounded(Now - run.Occurrence));
+        if (job.Options.MissedRuns == MissedRuns.Skip && Now - run.Occurrence > CronPlanner.MaxLateness)
+            logger.JobStartsLate(job.Name, run.Occurrence, TruncateToSeconds(Now - run.Occurrence));
         try
         {
             await WorkAsync(run, cancellationToken).ConfigureAwait(false);
@@ -48,17 +48,17 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
             logger.JobReturnedAfterCancellation(job.Name, run.Occurrence);
     }
 
-    private static TimeSpan Rounded(TimeSpan span) => TimeSpan.FromSeconds((long)span.TotalSeconds);
+    private static TimeSpan TruncateToSeconds(TimeSpan span) => TimeSpan.FromSeconds((long)span.TotalSeconds);
 
     // Work that hangs and ignores its cancellation token must not block the schedule permanently.
     private async Task WorkAsync(JobRun run, CancellationToken cancellationToken)
     {
-        using var hanging = WatchForHang(run.Occurrence);
-        using var ignoring = new StopReminder(
-            () => logger.JobIgnoresCancellation(job.Name, run.Occurrence, StopReminder.Patience), time, cancellationToken);
+        using var hangTimer = WatchForHang(run.Occurrence);
+        using var slowStopWarning = new SlowStopWarning(
+            () => logger.JobIgnoresCancellation(job.Name, run.Occurrence, SlowStopWarning.GracePeriod), time, cancellationToken);
         var running = Task.Run(() => job.Work.RunAsync(run, cancellationToken), CancellationToken.None);
         await running.WaitAsync(run.Lease.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await running.WaitAsync(TimeToStop, time, CancellationToken.None)
+        await running.WaitAsync(StopTimeout, time, CancellationToken.None)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         if (!running.IsCompleted)
             throw new LockLostException(job.Name, $"The lease of job '{job.Name}' is lost, but its work ignores the cancellation and still runs.");
@@ -68,17 +68,17 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
     /// <summary>Logs a warning when the run lasts beyond the next occurrence, and again each time that its duration has doubled.</summary>
     private ITimer WatchForHang(DateTimeOffset occurrence)
     {
-        var began = Now;
-        var next = job.Schedule.After(began);
-        var limit = next - began;
-        return time.CreateTimer(_ => Check(Now - began), state: null, CheckInterval, CheckInterval);
+        var startedAt = Now;
+        var next = job.Schedule.GetNext(startedAt);
+        var limit = next - startedAt;
+        return time.CreateTimer(_ => Check(Now - startedAt), state: null, CheckInterval, CheckInterval);
 
-        void Check(TimeSpan lasted)
+        void Check(TimeSpan duration)
         {
-            if (lasted < limit)
+            if (duration < limit)
                 return;
-            limit = lasted * 2;
-            logger.JobHoldsUpSchedule(job.Name, occurrence, Rounded(lasted), next);
+            limit = duration * 2;
+            logger.JobHoldsUpSchedule(job.Name, occurrence, TruncateToSeconds(duration), next);
         }
     }
 }

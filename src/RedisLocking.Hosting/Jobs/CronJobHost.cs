@@ -13,17 +13,17 @@ namespace RedisLocking.Jobs;
 /// All instances try to run each occurrence. One of them acquires the mutex, and the others wait for it, ready to take over.
 /// </summary>
 internal sealed class CronJobHost(
-    CronJob job, FromProvider<IDistributedJob> shared, JobMetrics metrics, IHostApplicationLifetime? application, TimeProvider time, ILogger logger)
+    CronJob job, ProviderDependent<IDistributedJob> distributedJob, JobMetrics metrics, IHostApplicationLifetime? application, TimeProvider time, ILogger logger)
     : ApplicationService(application, job.Options.WaitsForApplicationStart, time)
 {
     /// <summary>The maximum sleep. A longer one could wake up late if the store's clock is adjusted or the machine is suspended.</summary>
-    private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxSleep = TimeSpan.FromMinutes(1);
 
     /// <summary>How long an unavailable store can delay shutdown. This is real time, because an injected clock might be frozen.</summary>
-    private static readonly TimeSpan TimeToRecord = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FinalRecordTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly ScheduleClaim _claim = new(job.Scheduler, job.Schedule);
-    private readonly ClaimReporter _reporter = new(job.Name, job.Scheduler, time, logger);
+    private readonly ScheduleReconciler _reconciler = new(job.Scheduler, job.Schedule);
+    private readonly ScheduleConflictLogger _reporter = new(job.Name, job.Scheduler, time, logger);
     private readonly CronPlanner _planner = new(job.Scheduler, job.Schedule, job.Options.MissedRuns);
     private readonly long _created = time.GetTimestamp();
     private Backoff _backoff = new();
@@ -32,7 +32,7 @@ internal sealed class CronJobHost(
 
     protected override async Task CheckAsync()
     {
-        shared.Check();
+        distributedJob.Check();
         if (job.Schedule.NumberedWeekday is { } weekday)
             logger.JobMayHaveQuartzWeekday(job.Name, weekday);
         if (job.Schedule.AwsEquivalent is { } equivalent)
@@ -41,7 +41,7 @@ internal sealed class CronJobHost(
             logger.JobCannotBeCreatedYet(job.Name, failure);
     }
 
-    protected override void WarnOfLongStart(TimeSpan waited)
+    protected override void LogSlowStartup(TimeSpan waited)
     {
         metrics.Report(job.Name, lastSuccess: null);
         logger.WaitsForStart($"Job '{job.Name}'", waited);
@@ -51,23 +51,23 @@ internal sealed class CronJobHost(
     {
         while (!stoppingToken.IsCancellationRequested)
         {
-            var pause = await RunRoundAsync(stoppingToken).ConfigureAwait(false);
-            await Task.Delay(pause, Time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var delay = await RunRoundAsync(stoppingToken).ConfigureAwait(false);
+            await Task.Delay(delay, Time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await RecordLastAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await RecordSchedulerOnStopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>
     /// Writes this instance's schedule to the record at shutdown, because another schedule might have replaced it since the last round. If this
     /// fails, the next instance logs a warning about the missed occurrences that it doesn't run.
     /// </summary>
-    private async Task RecordLastAsync()
+    private async Task RecordSchedulerOnStopAsync()
     {
-        if (_claim.Since is not { } since)
+        if (_reconciler.Since is not { } since)
             return;
-        using var patience = new CancellationTokenSource(TimeToRecord, TimeProvider.System);
-        await shared.Value.RecordSchedulerAsync(since, patience.Token).ConfigureAwait(false);
+        using var timeout = new CancellationTokenSource(FinalRecordTimeout, TimeProvider.System);
+        await distributedJob.Value.RecordSchedulerAsync(since, timeout.Token).ConfigureAwait(false);
     }
 
     /// <summary>Runs one round, and returns the delay before the next one.</summary>
@@ -84,10 +84,10 @@ internal sealed class CronJobHost(
         {
             return TimeSpan.Zero;
         }
-        catch (Exception) when (shared.IsContainerDisposed)
+        catch (Exception) when (distributedJob.IsContainerDisposed)
         {
             // The host is being disposed without StopAsync, and is about to cancel the stopping token.
-            return LongestSleep;
+            return MaxSleep;
         }
         catch (LockLostException lost)
         {
@@ -98,38 +98,38 @@ internal sealed class CronJobHost(
         {
             // Create the metric series, so that an alert can detect a job that never reaches its store.
             metrics.Report(job.Name, lastSuccess: null);
-            var pause = _backoff.Next();
-            logger.JobCannotRun(job.Name, failure.Message, pause);
-            return pause;
+            var delay = _backoff.Next();
+            logger.JobCannotRun(job.Name, failure.Message, delay);
+            return delay;
         }
     }
 
     private async Task<TimeSpan> RunIfDueAsync(CancellationToken stoppingToken)
     {
-        var status = await shared.Value.RegisterAsync(stoppingToken).ConfigureAwait(false);
+        var status = await distributedJob.Value.RegisterAsync(stoppingToken).ConfigureAwait(false);
         var isAhead = status.LastStarted - status.Now > Occurrences.MaxAhead;
         metrics.Report(job.Name, isAhead ? DateTimeOffset.UnixEpoch : status.LastSuccess);
         if (isAhead)
         {
             logger.JobIsAhead(job.Name, status.LastStarted.GetValueOrDefault(), status.Now);
-            return LongestSleep;
+            return MaxSleep;
         }
 
-        var claim = _claim.Update(status, Time.GetElapsedTime(_created));
-        _reporter.Report(claim);
-        if (claim.MustRecord)
-            await shared.Value.RecordSchedulerAsync(claim.Since, stoppingToken).ConfigureAwait(false);
+        var reconciliation = _reconciler.Update(status, Time.GetElapsedTime(_created));
+        _reporter.Report(reconciliation);
+        if (reconciliation.MustRecord)
+            await distributedJob.Value.RecordSchedulerAsync(reconciliation.Since, stoppingToken).ConfigureAwait(false);
 
-        var (occurrence, skippedFrom) = _planner.Next(status, claim.Since);
+        var (occurrence, skippedFrom) = _planner.Next(status, reconciliation.Since);
         if (skippedFrom is { } first)
             logger.JobSkips(job.Name, first, occurrence, job.Options.MissedRuns.ToString());
         if (occurrence > status.Now)
-            return Sleep(occurrence, occurrence - status.Now);
+            return GetSleepTime(occurrence, occurrence - status.Now);
 
         _attempt = new CronAttempt(job, status.Now, Time, logger);
-        var outcome = await shared.Value.RunOnceAsync(occurrence, _attempt.RunAsync, stoppingToken).ConfigureAwait(false);
+        var outcome = await distributedJob.Value.RunOnceAsync(occurrence, _attempt.RunAsync, stoppingToken).ConfigureAwait(false);
         if (outcome != JobOutcome.Busy)
-            _planner.Settle(occurrence);
+            _planner.MarkFinished(occurrence);
         if (outcome == JobOutcome.Completed)
             logger.JobCompleted(job.Name, occurrence);
         else if (outcome == JobOutcome.GivenUp)
@@ -137,7 +137,7 @@ internal sealed class CronJobHost(
         return TimeSpan.Zero;
     }
 
-    private TimeSpan Sleep(DateTimeOffset occurrence, TimeSpan left)
+    private TimeSpan GetSleepTime(DateTimeOffset occurrence, TimeSpan remaining)
     {
         if (occurrence != _announced)
         {
@@ -146,6 +146,6 @@ internal sealed class CronJobHost(
         }
 
         // Round up, because a timer doesn't wait for a fraction of a millisecond.
-        return left < LongestSleep ? TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds)) : LongestSleep;
+        return remaining < MaxSleep ? TimeSpan.FromMilliseconds(Math.Ceiling(remaining.TotalMilliseconds)) : MaxSleep;
     }
 }

@@ -39,7 +39,7 @@ public sealed class CronJobOptions
     internal TimeSpan Wait => Lease?.MinHold > TimeSpan.Zero ? TimeSpan.FromSeconds(5) : Timeout.InfiniteTimeSpan;
 
     /// <summary>Returns the error message for the first invalid option, or null if all options are valid.</summary>
-    internal string? FindMistake()
+    internal string? Validate()
     {
         if (!Enum.IsDefined(MissedRuns))
             return $"{nameof(MissedRuns)} must be RunLatest, RunAll or Skip.";

@@ -3,22 +3,22 @@ using RedisLocking.Core.Locks.Jobs;
 namespace RedisLocking.Jobs;
 
 /// <summary>Selects the next occurrence of a cron job. It uses only the store's time, so all instances select the same occurrence.</summary>
-/// <param name="own">The scheduler of this instance.</param>
+/// <param name="scheduler">The scheduler of this instance.</param>
 /// <param name="schedule">The schedule.</param>
 /// <param name="rule">The handling of missed occurrences.</param>
-internal sealed class CronPlanner(JobScheduler own, CronSchedule schedule, MissedRuns rule)
+internal sealed class CronPlanner(JobScheduler scheduler, CronSchedule schedule, MissedRuns rule)
 {
     /// <summary>The maximum delay with which an occurrence still starts under <see cref="MissedRuns.Skip"/>.</summary>
-    public static readonly TimeSpan Grace = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan MaxLateness = TimeSpan.FromMinutes(1);
 
-    private DateTimeOffset? _settled;
-    private DateTimeOffset? _passed;
+    private DateTimeOffset? _lastFinished;
+    private DateTimeOffset? _lastHandled;
 
     /// <summary>Records that the occurrence needs no further attempt. This remains in effect even if the store loses the job record.</summary>
-    public void Settle(DateTimeOffset occurrence)
+    public void MarkFinished(DateTimeOffset occurrence)
     {
-        _settled = occurrence;
-        _passed = Later(_passed, occurrence);
+        _lastFinished = occurrence;
+        _lastHandled = Later(_lastHandled, occurrence);
     }
 
     /// <summary>Selects the occurrence to run next.</summary>
@@ -27,33 +27,33 @@ internal sealed class CronPlanner(JobScheduler own, CronSchedule schedule, Misse
     /// <returns>The occurrence, which might be in the future, and the first skipped occurrence before it, if any.</returns>
     public (DateTimeOffset Occurrence, DateTimeOffset? SkippedFrom) Next(JobStatus status, DateTimeOffset since)
     {
-        var wasClockSetBack = _passed - status.Now > Occurrences.MaxAhead;
+        var wasClockSetBack = _lastHandled - status.Now > Occurrences.MaxAhead;
         if (wasClockSetBack)
         {
-            _settled = null;
-            _passed = null;
+            _lastFinished = null;
+            _lastHandled = null;
         }
 
         // An incomplete run is resumed before any later occurrence.
         if (status.LastStarted is { } started)
         {
-            var isFinished = started == status.LastCompleted || started <= _settled;
-            if (!isFinished && IsOwn(started, status.StartedBy, since))
+            var isFinished = started == status.LastCompleted || started <= _lastFinished;
+            if (!isFinished && IsResponsibleFor(started, status.StartedBy, since))
                 return (started, null);
         }
 
-        _passed = Later(_passed, status.LastStarted);
-        var first = schedule.After(_passed > since ? _passed.Value : since);
+        _lastHandled = Later(_lastHandled, status.LastStarted);
+        var first = schedule.GetNext(_lastHandled > since ? _lastHandled.Value : since);
         if (first > status.Now || rule == MissedRuns.RunAll)
             return (first, null);
 
-        var latest = schedule.AtOrBefore(status.Now);
-        var isMissed = rule == MissedRuns.Skip && (status.Now - latest > Grace || WasDueDuringRun(latest, status));
-        var next = isMissed ? schedule.After(latest) : latest;
+        var latest = schedule.GetLatest(status.Now);
+        var isMissed = rule == MissedRuns.Skip && (status.Now - latest > MaxLateness || WasDueDuringRun(latest, status));
+        var next = isMissed ? schedule.GetNext(latest) : latest;
         if (next <= first)
             return (first, null);
 
-        _passed = isMissed ? latest : latest.AddSeconds(-1);
+        _lastHandled = isMissed ? latest : latest.AddSeconds(-1);
         return (next, first);
     }
 
@@ -64,12 +64,12 @@ internal sealed class CronPlanner(JobScheduler own, CronSchedule schedule, Misse
     /// might have found and completed that run only when it woke up for the occurrence.
     /// </summary>
     private bool WasDueDuringRun(DateTimeOffset occurrence, JobStatus status) =>
-        occurrence < status.LastSuccess && (status is not { StartedBy.Schedule: not null, LastCompleted: { } completed } || schedule.Has(completed));
+        occurrence < status.LastSuccess && (status is not { StartedBy.Schedule: not null, LastCompleted: { } completed } || schedule.Contains(completed));
 
     /// <summary>
     /// Determines whether this instance is responsible for an incomplete run. A deployment that changes the schedule can interrupt a run of the
     /// previous schedule, which the same application must still complete.
     /// </summary>
-    private bool IsOwn(DateTimeOffset started, JobScheduler? starter, DateTimeOffset since) =>
-        starter?.IsSameApplication(own) == true || (started >= since && schedule.Has(started));
+    private bool IsResponsibleFor(DateTimeOffset started, JobScheduler? starter, DateTimeOffset since) =>
+        starter?.IsSameApplication(scheduler) == true || (started >= since && schedule.Contains(started));
 }

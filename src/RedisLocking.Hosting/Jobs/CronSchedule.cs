@@ -6,7 +6,7 @@ namespace RedisLocking.Jobs;
 /// <summary>Calculates the occurrences of a cron expression in a time zone.</summary>
 internal sealed class CronSchedule
 {
-    private const string Form =
+    private const string FormatAdvice =
         "Write five fields (minute hour day month weekday) such as '0 2 * * *', six with the seconds first, or a name such as '@daily'.";
 
     private const string AwsAdvice = "If the expression is from AWS, remove cron( ) and the last field, which is the year.";
@@ -47,7 +47,7 @@ internal sealed class CronSchedule
     public static CronSchedule Parse(string? expression, string? timeZone) => new(expression ?? "", timeZone ?? "");
 
     /// <summary>Parses a <see cref="Text"/> value. Returns null if it has a different format, or a time zone that this machine doesn't have.</summary>
-    public static CronSchedule? TryRead(string text)
+    public static CronSchedule? TryParseText(string text)
     {
         try
         {
@@ -61,17 +61,17 @@ internal sealed class CronSchedule
 
     /// <summary>Determines whether the <see cref="Text"/> of another schedule is equivalent to this schedule, even if it's written differently.</summary>
     public bool IsSameAs(string text) =>
-        text == Text || (TryRead(text) is { } other && other._expression == _expression && other._zone.HasSameRules(_zone));
+        text == Text || (TryParseText(text) is { } other && other._expression == _expression && other._zone.HasSameRules(_zone));
 
-    public bool Has(DateTimeOffset time) => After(time.AddSeconds(-1)) == time;
+    public bool Contains(DateTimeOffset time) => GetNext(time.AddSeconds(-1)) == time;
 
-    /// <inheritdoc cref="ClockChanges.FindFirstPass"/>
-    public DateTimeOffset? FindFirstPass(DateTimeOffset time) => _zone.FindFirstPass(time);
+    /// <inheritdoc cref="ClockChanges.FindFirstInstance"/>
+    public DateTimeOffset? FindFirstInstance(DateTimeOffset time) => _zone.FindFirstInstance(time);
 
     /// <summary>Returns the occurrences after <paramref name="from"/> and no later than <paramref name="to"/>.</summary>
     public IEnumerable<DateTimeOffset> Between(DateTimeOffset from, DateTimeOffset to)
     {
-        for (var time = After(from); time <= to; time = After(time))
+        for (var time = GetNext(from); time <= to; time = GetNext(time))
             yield return time;
     }
 
@@ -80,13 +80,13 @@ internal sealed class CronSchedule
     /// A local time that is skipped by a transition is due at the transition. A repeated local time is due once, unless the expression is an interval.
     /// Cronos receives only wall-clock times, because for some time zones, it returns an occurrence that isn't later than its input.
     /// </remarks>
-    public DateTimeOffset After(DateTimeOffset time)
+    public DateTimeOffset GetNext(DateTimeOffset time)
     {
         // There is no occurrence between "time" and "passed", and "offset" is the UTC offset at "known".
         var passed = Seconds.Floor(time);
         var known = passed;
         var offset = _zone.GetUtcOffset(passed);
-        while (NextOnWall(passed, offset) is { } candidate)
+        while (FindNextAtOffset(passed, offset) is { } candidate)
         {
             if (_zone.FindChange(known, candidate) is { } change)
             {
@@ -97,7 +97,7 @@ internal sealed class CronSchedule
                 known = change;
                 offset += jump;
             }
-            else if (_isInterval || _zone.FindFirstPass(candidate) is null)
+            else if (_isInterval || _zone.FindFirstInstance(candidate) is null)
             {
                 return candidate;
             }
@@ -112,20 +112,20 @@ internal sealed class CronSchedule
     }
 
     /// <summary>Returns the last occurrence that is no later than the specified time.</summary>
-    public DateTimeOffset AtOrBefore(DateTimeOffset time)
+    public DateTimeOffset GetLatest(DateTimeOffset time)
     {
         var end = Seconds.Floor(time);
         var window = TimeSpan.FromSeconds(1);
-        while (After(end - window) > end)
+        while (GetNext(end - window) > end)
             window *= 2;
-        return Seconds.FindFirst(end - window, end, second => After(second) > end);
+        return Seconds.FindFirst(end - window, end, second => GetNext(second) > end);
     }
 
     /// <summary>
     /// Returns the next matching time, assuming that the UTC offset doesn't change, or null if there is none. The result is always later than the
     /// input, which guarantees that the loops in this class terminate.
     /// </summary>
-    private DateTimeOffset? NextOnWall(DateTimeOffset time, TimeSpan offset)
+    private DateTimeOffset? FindNextAtOffset(DateTimeOffset time, TimeSpan offset)
     {
         var wall = time.UtcDateTime + offset;
         return _expression.GetNextOccurrence(wall) switch
@@ -140,7 +140,7 @@ internal sealed class CronSchedule
     private static CronExpression ParseExpression(string text, string[] fields)
     {
         if (fields is not ({ Length: 5 or 6 } or [['@', ..]]))
-            throw new FormatException($"The cron expression '{text}' has {fields.Length} fields. {Form}");
+            throw new FormatException($"The cron expression '{text}' has {fields.Length} fields. {FormatAdvice}");
 
         try
         {
@@ -154,7 +154,7 @@ internal sealed class CronSchedule
             var reason = error is MissingSeedException
                 ? "H is not supported"
                 : error.Message.Replace("The given cron expression has an invalid format. ", "", StringComparison.Ordinal).TrimEnd('.');
-            var advice = IsAwsFormat(fields) ? $"{Form} {AwsAdvice}" : Form;
+            var advice = IsAwsFormat(fields) ? $"{FormatAdvice} {AwsAdvice}" : FormatAdvice;
             throw new FormatException($"The cron expression '{text}' is invalid ({reason}). {advice}", error);
         }
     }

@@ -14,7 +14,7 @@ internal sealed class ScopedJob(IServiceProvider services, Func<IServiceProvider
             await UseAsync(static _ => Task.CompletedTask).ConfigureAwait(false);
             return null;
         }
-        catch (Exception failure) when (!IsOfContainer(failure))
+        catch (Exception failure) when (!IsContainerError(failure))
         {
             return failure;
         }
@@ -23,7 +23,7 @@ internal sealed class ScopedJob(IServiceProvider services, Func<IServiceProvider
     public Task RunAsync(JobRun run, CancellationToken cancellationToken) => UseAsync(job => job.RunAsync(run, cancellationToken));
 
     // The container has no dedicated exception type for a missing service, a circular dependency or an invalid lifetime.
-    private static bool IsOfContainer(Exception failure) =>
+    private static bool IsContainerError(Exception failure) =>
         failure is InvalidOperationException
         && failure.Source?.StartsWith("Microsoft.Extensions.DependencyInjection", StringComparison.Ordinal) is not false;
 

@@ -12,7 +12,7 @@ namespace RedisLocking.Lifetimes;
 internal abstract class ApplicationService(IHostApplicationLifetime? application, bool waitsForStart, TimeProvider time) : BackgroundService
 {
     /// <summary>The time after which a warning is logged, because startup might be waiting for this service or might never complete.</summary>
-    private static readonly TimeSpan LongStart = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan SlowStartupThreshold = TimeSpan.FromSeconds(30);
 
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ITimer? _reminder;
@@ -24,7 +24,7 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
         await CheckAsync().ConfigureAwait(false);
         if (application is not null && waitsForStart)
         {
-            _reminder = time.CreateTimer(_ => WarnOfLongStart(LongStart), state: null, LongStart, Timeout.InfiniteTimeSpan);
+            _reminder = time.CreateTimer(_ => LogSlowStartup(SlowStartupThreshold), state: null, SlowStartupThreshold, Timeout.InfiniteTimeSpan);
             application.ApplicationStarted.UnsafeRegister(_ => OnStarted(), state: null);
         }
         else
@@ -46,15 +46,15 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
 
     protected abstract Task RunAsync(CancellationToken stoppingToken);
 
-    protected abstract void WarnOfLongStart(TimeSpan waited);
+    protected abstract void LogSlowStartup(TimeSpan waited);
 
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
 
         // Cancel asynchronously, so that the cleanup of the application's work doesn't delay the event's other callbacks.
-        var listening = (application?.ApplicationStopping ?? default).UnsafeRegister(_ => _ = stopping.CancelAsync(), state: null);
-        await using (listening.ConfigureAwait(false))
+        var registration = (application?.ApplicationStopping ?? default).UnsafeRegister(_ => _ = stopping.CancelAsync(), state: null);
+        await using (registration.ConfigureAwait(false))
         {
             await _started.Task.WaitAsync(stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _reminder?.Dispose();

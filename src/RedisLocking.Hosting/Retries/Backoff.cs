@@ -9,22 +9,22 @@ namespace RedisLocking.Retries;
 /// </summary>
 internal sealed class Backoff
 {
-    public static readonly TimeSpan Shortest = TimeSpan.FromSeconds(1);
-    public static readonly TimeSpan Longest = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan InitialDelay = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(30);
 
-    private TimeSpan _next = Shortest;
+    private TimeSpan _next = InitialDelay;
 
     public void ReportLeadership(TimeSpan time)
     {
-        if (time >= Longest)
-            _next = Shortest;
+        if (time >= MaxDelay)
+            _next = InitialDelay;
     }
 
     [SuppressMessage("Security", "CA5394", Justification = "The value is not a secret.")]
     public TimeSpan Next()
     {
-        var longest = _next;
-        _next = longest * 2 < Longest ? longest * 2 : Longest;
-        return longest * (0.5 + (Random.Shared.NextDouble() / 2));
+        var limit = _next;
+        _next = limit * 2 < MaxDelay ? limit * 2 : MaxDelay;
+        return limit * (0.5 + (Random.Shared.NextDouble() / 2));
     }
 }

@@ -25,21 +25,21 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
         var registered = services.GetService<IServiceProviderIsService>();
         var policies = services.GetService<IOptions<LockPolicies>>()?.Value ?? new LockPolicies();
         var types = LoadedTypes.ThatMayLock().ToList();
-        var mistakes = types
-            .Select(type => RegisteredRequest.FindMistake(type, policies, IsRegistered, CheckSetUp)
-                ?? Refusal(RegisteredRequest.FindUnread(type, IsRegistered)))
+        var errors = types
+            .Select(type => RegisteredRequest.Validate(type, policies, IsRegistered, ValidateSetup)
+                ?? CreateError(RegisteredRequest.FindIneffectiveAttribute(type, IsRegistered)))
             .OfType<InvalidOperationException>()
             .ToList();
         if (registered is not null && configuration is not null && PostProcessorsRunWithoutLock(configuration))
-            Warn([.. types.Where(type => RegisteredRequest.HasPostProcessor(type, registered.IsService)).Select(type => type.Name)]);
-        foreach (var wrapper in mistakes.Count == 0 ? types.Where(type => RegisteredRequest.WrapsNoRequest(type, IsRegistered)) : [])
+            WarnAboutPostProcessors([.. types.Where(type => RegisteredRequest.HasPostProcessor(type, registered.IsService)).Select(type => type.Name)]);
+        foreach (var wrapper in errors.Count == 0 ? types.Where(type => RegisteredRequest.HasInvalidInner(type, IsRegistered)) : [])
             Logger?.WrapsNoMessage(wrapper.Name);
-        return mistakes.Count switch
+        return errors.Count switch
         {
             0 => Task.CompletedTask,
-            1 => Task.FromException(mistakes[0]),
+            1 => Task.FromException(errors[0]),
             _ => Task.FromException(new InvalidOperationException(
-                string.Join(Environment.NewLine, mistakes.Select(mistake => mistake.Message)), new AggregateException(mistakes))),
+                string.Join(Environment.NewLine, errors.Select(error => error.Message)), new AggregateException(errors))),
         };
 
         bool IsRegistered(Type handler) => registered?.IsService(handler) ?? true;
@@ -47,17 +47,17 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private void CheckSetUp(LockedMessage request)
+    private void ValidateSetup(LockedMessage request)
     {
-        request.CheckCaller(services);
-        if (RecommendedSetUp.IsIn(services) && LockedMessage.WrapsNoMessage(request.Type))
+        request.ValidateHttpPlaceholders(services);
+        if (RecommendedSetUp.IsRegistered(services) && LockedMessage.HasInvalidInner(request.Type))
             throw new LockedMessageException(request.Type, "Inner of its [Locked] names a collection or a single value; name a property with a request");
-        if (request.Fenced is not null && services.GetService<MissingBehaviors>()?.KnowsScopeOf(request.Type) is not true)
-            throw RegisteredRequest.WithoutScope(request.Type);
+        if (request.Fenced is not null && services.GetService<MissingBehaviors>()?.CapturesSenderScope(request.Type) is not true)
+            throw RegisteredRequest.CreateMissingScopeError(request.Type);
         request.Fenced?.CheckSetUp(services);
     }
 
-    private InvalidOperationException? Refusal(AttributeWithoutReader? unread) => unread?.FindRefusal(services) is { } refusal ? new(refusal) : null;
+    private InvalidOperationException? CreateError(AttributeWithoutReader? unread) => unread?.FindError(services) is { } message ? new(message) : null;
 
     // The behavior that was registered first is the outermost.
     private static bool PostProcessorsRunWithoutLock(MediatRServiceConfiguration configuration) =>
@@ -67,7 +67,7 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
             .TakeWhile(behavior => behavior != typeof(LockingBehavior<,>))
             .Contains(typeof(RequestPostProcessorBehavior<,>));
 
-    private void Warn(string[] requests)
+    private void WarnAboutPostProcessors(string[] requests)
     {
         if (requests.Length > 0)
             Logger?.PostProcessorsRunWithoutLock(string.Join(", ", requests));

@@ -24,7 +24,7 @@ internal static class RequestGuards
         ScopeIdentity.Add(services);
         services.AddSingleton(provider => new MissingBehaviors(services, provider, supplies: false));
         services.AddSingleton<IHostedService>(provider => new UnguardedRequestsCheck(services, provider));
-        foreach (var behavior in LoadedTypes.ThatMayLock().SelectMany(RegisteredRequest.BehaviorsOf))
+        foreach (var behavior in LoadedTypes.ThatMayLock().SelectMany(RegisteredRequest.GetBehaviorServiceTypes))
         {
             var guard = behavior.GetGenericTypeDefinition() == typeof(IPipelineBehavior<,>)
                 ? typeof(OutermostBehavior<,>)

@@ -19,11 +19,11 @@ internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, I
                 typeof(OutermostBehavior<,>), typeof(OutermostStreamBehavior<,>), typeof(LockingBehavior<,>), typeof(LockingStreamBehavior<,>)))
             .Select(service => service.ServiceType)
             .ToHashSet();
-        AttributeWithoutReader.Refuse(services,
+        AttributeWithoutReader.ThrowIfUnhandled(services,
             from service in registrations
             where RegisteredRequest.IsHandler(service.ServiceType) && service.ServiceType.IsConstructedGenericType
             let request = service.ServiceType.GenericTypeArguments[0]
-            where RegisteredRequest.BehaviorsOf(request).Any(behavior => !guarded.Contains(behavior) && !guarded.Contains(behavior.GetGenericTypeDefinition()))
+            where RegisteredRequest.GetBehaviorServiceTypes(request).Any(behavior => !guarded.Contains(behavior) && !guarded.Contains(behavior.GetGenericTypeDefinition()))
             select AttributeWithoutReader.OnRequest(request));
         return Task.CompletedTask;
     }

@@ -27,8 +27,8 @@ internal sealed class LeaseTokenBehavior<TRequest, TResponse> : IPipelineBehavio
 
     private static async Task<TResponse> HandleAsync(RequestHandlerDelegate<TResponse> next, RunningMessage locked, CancellationToken cancellationToken)
     {
-        using var either = cancellationToken == locked.Token ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, locked.Token);
-        var token = either?.Token ?? cancellationToken;
-        return await (locked.IsFenced && RunningRequest.TransactionOfFlow is { } open ? open.JoinAsync(() => next(token)) : next(token)).ConfigureAwait(false);
+        using var linkedSource = cancellationToken == locked.Token ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, locked.Token);
+        var token = linkedSource?.Token ?? cancellationToken;
+        return await (locked.IsFenced && RunningRequest.CurrentTransaction is { } open ? open.JoinAsync(() => next(token)) : next(token)).ConfigureAwait(false);
     }
 }

@@ -59,5 +59,5 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
         _locks is null ? next(cancellationToken) : _locks.Begin(request, FindScope(_locks), cancellationToken).HandleAsync(token => next(token), _onConflict);
 
     private static IServiceProvider? FindScope(MessageTypeLocks locks) =>
-        SenderScope<TRequest>.Current ?? (locks.IsFenced ? throw RegisteredRequest.WithoutScope(typeof(TRequest)) : null);
+        SenderScope<TRequest>.Current ?? (locks.IsFenced ? throw RegisteredRequest.CreateMissingScopeError(typeof(TRequest)) : null);
 }

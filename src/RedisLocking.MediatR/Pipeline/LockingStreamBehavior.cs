@@ -29,7 +29,7 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
         ArgumentNullException.ThrowIfNull(locks);
         _locks = MessageTypeLocks.Find(typeof(TRequest), locks, policies?.Value, loggerFactory?.CreateLogger(RequestLog.Category));
         if (_locks is { IsFenced: true })
-            throw RegisteredRequest.FencedStream(typeof(TRequest));
+            throw RegisteredRequest.CreateFencedStreamError(typeof(TRequest));
     }
 
     /// <summary>Returns the stream. Locking exceptions are thrown while the stream is enumerated.</summary>

@@ -14,17 +14,17 @@ namespace RedisLocking.Pipeline;
 /// <param name="supplies">True to supply the missing behavior, as <c>AddMediatRLocking</c> does; false to reject the request.</param>
 internal sealed class MissingBehaviors(IServiceCollection registrations, IServiceProvider services, bool supplies)
 {
-    private readonly ConcurrentDictionary<Type, object?> _decided = new();
+    private readonly ConcurrentDictionary<Type, object?> _decisions = new();
     private readonly ConcurrentDictionary<Type, bool> _reportedOrders = new();
 
     /// <summary>Returns the behavior that the caller must run, or null if an inner behavior acquires the lock.</summary>
     /// <exception cref="InvalidOperationException">No behavior acquires the lock.</exception>
     public TLocking? Find<TBehavior, TLocking>(IServiceProvider scope)
         where TLocking : class, TBehavior =>
-        (TLocking?)_decided.GetOrAdd(typeof(TLocking), static (_, state) => state.Self.Decide<TBehavior, TLocking>(state.Scope), (Self: this, Scope: scope));
+        (TLocking?)_decisions.GetOrAdd(typeof(TLocking), static (_, state) => state.Self.Decide<TBehavior, TLocking>(state.Scope), (Self: this, Scope: scope));
 
     /// <summary>Returns whether the request's pipelines include the behavior that captures the sender's service scope.</summary>
-    public bool KnowsScopeOf(Type request) => supplies || RegisteredRequest.BehaviorsOf(request).All(behavior => registrations.Any(service =>
+    public bool CapturesSenderScope(Type request) => supplies || RegisteredRequest.GetBehaviorServiceTypes(request).All(behavior => registrations.Any(service =>
         service.ServiceType == behavior && service.ImplementationType == typeof(OutermostBehavior<,>).MakeGenericType(behavior.GenericTypeArguments)));
 
     // Another container can have more behaviors than the service collection, or wrap them in decorators, so both are checked.
@@ -44,13 +44,13 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
             return null;
         if (supplies)
             return ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.Require(services));
-        if (AttributeWithoutReader.OnRequest(request).FindRefusal(services) is not { } refusal)
+        if (AttributeWithoutReader.OnRequest(request).FindError(services) is not { } errorMessage)
             return null;
 
         // A test that has no host can't have called AddRedisLocks.
         return TestHost.SkipsHost(services)
-            ? ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.Require(services), Options.Create(AsRecommended()))
-            : throw new InvalidOperationException(refusal);
+            ? ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.Require(services), Options.Create(GetRecommendedPolicies()))
+            : throw new InvalidOperationException(errorMessage);
     }
 
     private void ReportPrecedingBehaviors(Type request, IEnumerable<object> behaviors)
@@ -60,7 +60,7 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
             services.GetService<ILoggerFactory>()?.CreateLogger(RequestLog.Category).BehaviorsPrecedeLock(string.Join(", ", preceding), request.FullName!);
     }
 
-    private LockPolicies AsRecommended()
+    private LockPolicies GetRecommendedPolicies()
     {
         var policies = services.GetService<IOptions<LockPolicies>>()?.Value ?? new LockPolicies();
         policies.AcceptAnyValue = true;

@@ -23,7 +23,7 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
             return next(cancellationToken);
 
         return SenderScope<TRequest>.IsNeeded(scope)
-            ? SenderScope<TRequest>.In(scope).RunAsync(() => HandleLockedAsync(request, next, cancellationToken))
+            ? SenderScope<TRequest>.CreateRequest(scope).RunAsync(() => HandleLockedAsync(request, next, cancellationToken))
             : HandleLockedAsync(request, next, cancellationToken);
     }
 
@@ -31,12 +31,12 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
     {
         var missingBehaviors = scope.GetRequiredService<MissingBehaviors>();
         var supplied = missingBehaviors.Find<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope);
-        return supplied is not null || IsFenced ? RunRestAsync(supplied, request, next, cancellationToken) : next(cancellationToken);
+        return supplied is not null || IsFenced ? RunRemainingPipelineAsync(supplied, request, next, cancellationToken) : next(cancellationToken);
     }
 
     // LeaseTokenBehavior must run immediately before the handler. No registration can guarantee that position, because the application can add
     // behaviors later. The rest of the pipeline is therefore rebuilt with that behavior at the end.
-    private async Task<TResponse> RunRestAsync(
+    private async Task<TResponse> RunRemainingPipelineAsync(
         LockingBehavior<TRequest, TResponse>? supplied, TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
         var rest = scope.GetServices<IPipelineBehavior<TRequest, TResponse>>()
@@ -51,9 +51,9 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
             rest.Insert(rest.TakeWhile(IsExceptionProcessor).Count(), supplied);
         rest.RemoveAll(behavior => behavior is LeaseTokenBehavior<TRequest, TResponse>);
         if (IsFenced && rest.FindIndex(behavior => behavior is LockingBehavior<TRequest, TResponse>) is >= 0 and var locking)
-            rest = [.. rest[..locking], .. FailureWatch<TRequest, TResponse>.After(rest[locking..])];
+            rest = [.. rest[..locking], .. FailureObserver<TRequest, TResponse>.InsertAfterEach(rest[locking..])];
         rest.Add(new LeaseTokenBehavior<TRequest, TResponse>());
-        var mediator = new Mediator(new WithBehaviors(scope, rest));
+        var mediator = new Mediator(new PipelineServiceProvider(scope, rest));
         return request is IRequest<TResponse> withResponse
             ? await mediator.Send(withResponse, cancellationToken).ConfigureAwait(false)
             : (TResponse)(await mediator.Send((object)request, cancellationToken).ConfigureAwait(false))!;
@@ -62,7 +62,7 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
     private static bool IsExceptionProcessor(IPipelineBehavior<TRequest, TResponse> behavior) =>
         behavior is RequestExceptionProcessorBehavior<TRequest, TResponse> or RequestExceptionActionProcessorBehavior<TRequest, TResponse>;
 
-    private sealed class WithBehaviors(IServiceProvider scope, IEnumerable<IPipelineBehavior<TRequest, TResponse>> behaviors) : IServiceProvider
+    private sealed class PipelineServiceProvider(IServiceProvider scope, IEnumerable<IPipelineBehavior<TRequest, TResponse>> behaviors) : IServiceProvider
     {
         public object? GetService(Type serviceType) =>
             serviceType == typeof(IEnumerable<IPipelineBehavior<TRequest, TResponse>>) ? behaviors : scope.GetService(serviceType);

@@ -25,7 +25,7 @@ internal sealed class OutermostStreamBehavior<TRequest, TResponse>(IServiceProvi
     private async IAsyncEnumerable<TResponse> HandleInScopeAsync(
         TRequest request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (var item in SenderScope<TRequest>.In(scope).StreamAsync(HandleLocked(request, next, cancellationToken), cancellationToken)
+        await foreach (var item in SenderScope<TRequest>.CreateRequest(scope).StreamAsync(HandleLocked(request, next, cancellationToken), cancellationToken)
             .ConfigureAwait(false))
             yield return item;
     }

@@ -14,8 +14,8 @@ internal static class SenderScope<TRequest>
 
     /// <summary>Returns whether the request reads values from the HTTP request, begins a transaction, or might belong to one.</summary>
     public static bool IsNeeded(IServiceProvider scope) =>
-        IsAlwaysNeeded || RunningRequest.TransactionOfFlow is not null || ApplicationTransactions.Of(scope) is not null;
+        IsAlwaysNeeded || RunningRequest.CurrentTransaction is not null || ApplicationTransactions.From(scope) is not null;
 
     /// <summary>Creates the running request that carries the service provider through the rest of the pipeline.</summary>
-    public static RunningRequest In(IServiceProvider scope) => new(typeof(TRequest).Name) { MessageType = typeof(TRequest), Scope = scope };
+    public static RunningRequest CreateRequest(IServiceProvider scope) => new(typeof(TRequest).Name) { MessageType = typeof(TRequest), Scope = scope };
 }

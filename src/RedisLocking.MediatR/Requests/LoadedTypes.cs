@@ -14,18 +14,18 @@ internal static class LoadedTypes
     private static IEnumerable<Type> FromAssembliesThatReference(params string[] names) =>
         AppDomain.CurrentDomain.GetAssemblies()
             .Where(assembly => !assembly.IsDynamic && assembly.GetReferencedAssemblies().Any(reference => names.Contains(reference.Name)))
-            .SelectMany(Types);
+            .SelectMany(GetLoadableTypes);
 
-    private static IEnumerable<Type> Types(Assembly assembly)
+    private static IEnumerable<Type> GetLoadableTypes(Assembly assembly)
     {
         try
         {
             return assembly.GetTypes();
         }
-        catch (ReflectionTypeLoadException some)
+        catch (ReflectionTypeLoadException exception)
         {
             // An optional dependency of an assembly may be missing. The types that did load are still checked.
-            return some.Types.OfType<Type>();
+            return exception.Types.OfType<Type>();
         }
     }
 }

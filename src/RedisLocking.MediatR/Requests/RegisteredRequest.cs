@@ -11,23 +11,23 @@ internal static class RegisteredRequest
     /// <param name="type">The type to validate.</param>
     /// <param name="policies">The policies of the application.</param>
     /// <param name="isRegistered">A function that returns whether a service type is registered.</param>
-    /// <param name="checkSetUp">A callback that throws if the application hasn't registered the services that the request needs.</param>
+    /// <param name="validateSetup">A callback that throws if the application hasn't registered the services that the request needs.</param>
     /// <returns>The error, or null if the settings are valid or the type has no lock or no handler.</returns>
-    public static InvalidOperationException? FindMistake(Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<LockedMessage> checkSetUp) =>
-        IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) ? Check(type, policies, checkSetUp) : null;
+    public static InvalidOperationException? Validate(Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<LockedMessage> validateSetup) =>
+        IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) ? Check(type, policies, validateSetup) : null;
 
-    /// <inheritdoc cref="LockedMessage.WrapsNoMessage"/>
-    public static bool WrapsNoRequest(Type type, Func<Type, bool> isRegistered) =>
-        IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) && LockedMessage.WrapsNoMessage(type);
+    /// <inheritdoc cref="LockedMessage.HasInvalidInner"/>
+    public static bool HasInvalidInner(Type type, Func<Type, bool> isRegistered) =>
+        IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) && LockedMessage.HasInvalidInner(type);
 
-    public static LockedMessageException FencedStream(Type type) =>
+    public static LockedMessageException CreateFencedStreamError(Type type) =>
         new(type, "it is [Fenced], but the reader of a stream would get items before the commit; use a request that returns a list");
 
-    public static LockedMessageException WithoutScope(Type type) =>
+    public static LockedMessageException CreateMissingScopeError(Type type) =>
         new(type, "it is [Fenced], but the locking behavior cannot access the handler's service scope; call builder.AddRedisLocks()");
 
     /// <summary>Finds an attribute that has no effect on one of the application's requests, notifications, or handlers.</summary>
-    public static AttributeWithoutReader? FindUnread(Type type, Func<Type, bool> isRegistered)
+    public static AttributeWithoutReader? FindIneffectiveAttribute(Type type, Func<Type, bool> isRegistered)
     {
         if (!IsConcrete(type))
             return null;
@@ -42,7 +42,7 @@ internal static class RegisteredRequest
         if (type.IsAssignableTo(typeof(INotification)) && type.HasLock() && isRegistered(typeof(INotificationHandler<>).MakeGenericType(type)))
         {
             return Unread(
-                AttributeWithoutReader.NameOn(type),
+                AttributeWithoutReader.GetAttributeName(type),
                 "it is a notification, which has no pipeline, so the lock would never be acquired; send a locked request from its handlers");
         }
         var misplaced = type.GetInterfaces()
@@ -54,34 +54,34 @@ internal static class RegisteredRequest
             ? Unread(name, $"[{name}] is on a handler, where it has no effect; put it on the request")
             : null;
 
-        AttributeWithoutReader Unread(string attribute, string mistake) =>
-            new(AttributePlaces.Services, attribute, new LockedMessageException(type, mistake).Message);
+        AttributeWithoutReader Unread(string attribute, string error) =>
+            new(AttributePlaces.Services, attribute, new LockedMessageException(type, error).Message);
     }
 
     /// <summary>Returns whether the application handles requests of this type under a lock and has a post-processor for them.</summary>
     public static bool HasPostProcessor(Type type, Func<Type, bool> isRegistered) =>
         IsConcrete(type) && type.HasLock()
         && type.GetInterfaces().Any(implemented =>
-            HandlerOf(type, implemented) is { } handler && isRegistered(handler)
-            && ResponseOf(implemented) is { } response && isRegistered(typeof(IRequestPostProcessor<,>).MakeGenericType(type, response)));
+            FindHandlerServiceType(type, implemented) is { } handler && isRegistered(handler)
+            && FindResponseType(implemented) is { } response && isRegistered(typeof(IRequestPostProcessor<,>).MakeGenericType(type, response)));
 
     /// <summary>Returns the service types of the behaviors in a locked request's pipelines. For other types, the result is empty.</summary>
-    public static IEnumerable<Type> BehaviorsOf(Type type) =>
+    public static IEnumerable<Type> GetBehaviorServiceTypes(Type type) =>
         from implemented in IsConcrete(type) ? type.GetInterfaces() : []
-        where HandlerOf(type, implemented) is not null && type.HasLock()
-        select ResponseOf(implemented) is { } response
+        where FindHandlerServiceType(type, implemented) is not null && type.HasLock()
+        select FindResponseType(implemented) is { } response
             ? typeof(IPipelineBehavior<,>).MakeGenericType(type, response)
             : typeof(IStreamPipelineBehavior<,>).MakeGenericType(type, implemented.GenericTypeArguments[0]);
 
     /// <summary>Gets the service types of the handlers of a locked request. Other types have none.</summary>
     public static IEnumerable<Type> GetHandlerServiceTypes(Type type) =>
         from implemented in IsConcrete(type) ? type.GetInterfaces() : []
-        let handler = HandlerOf(type, implemented)
+        let handler = FindHandlerServiceType(type, implemented)
         where handler is not null && type.HasLock()
         select handler;
 
     // Returns null for a stream request, which has no post-processors.
-    private static Type? ResponseOf(Type implemented)
+    private static Type? FindResponseType(Type implemented)
     {
         if (implemented == typeof(IRequest))
             return typeof(Unit);
@@ -92,7 +92,7 @@ internal static class RegisteredRequest
     private static bool IsConcrete(Type type) => !type.IsAbstract && !type.ContainsGenericParameters;
 
     private static bool IsHandled(Type type, Func<Type, bool> isRegistered) =>
-        type.GetInterfaces().Any(implemented => HandlerOf(type, implemented) is { } handler && isRegistered(handler));
+        type.GetInterfaces().Any(implemented => FindHandlerServiceType(type, implemented) is { } handler && isRegistered(handler));
 
     // Compare by name, because the attribute is in a package that this package doesn't reference.
     private static bool IsIdempotent(Type? type) =>
@@ -103,17 +103,17 @@ internal static class RegisteredRequest
     private static string? FindOnHandler(Type type, Type handler)
     {
         var request = handler.GenericTypeArguments[0];
-        if (!request.IsFenced() && HandleHas(typeof(IFencedWork)))
+        if (!request.IsFenced() && HandleMethodHas(typeof(IFencedWork)))
             return AttributeWithoutReader.Fenced;
         if (type.HasLock())
-            return AttributeWithoutReader.NameOn(type);
+            return AttributeWithoutReader.GetAttributeName(type);
 
-        return !request.HasLock() && HandleHas(typeof(LockedAttribute)) ? AttributeWithoutReader.Locked : null;
+        return !request.HasLock() && HandleMethodHas(typeof(LockedAttribute)) ? AttributeWithoutReader.Locked : null;
 
-        bool HandleHas(Type attribute) => type.GetInterfaceMap(handler).TargetMethods.Any(handle => handle.IsDefined(attribute, inherit: true));
+        bool HandleMethodHas(Type attribute) => type.GetInterfaceMap(handler).TargetMethods.Any(handle => handle.IsDefined(attribute, inherit: true));
     }
 
-    private static Type? HandlerOf(Type request, Type implemented)
+    private static Type? FindHandlerServiceType(Type request, Type implemented)
     {
         if (implemented == typeof(IRequest))
             return typeof(IRequestHandler<>).MakeGenericType(request);
@@ -134,19 +134,19 @@ internal static class RegisteredRequest
         && (definition == typeof(IRequestHandler<>) || definition == typeof(IRequestHandler<,>)
             || definition == typeof(IStreamRequestHandler<,>) || definition == typeof(INotificationHandler<>));
 
-    private static LockedMessageException? Check(Type type, LockPolicies policies, Action<LockedMessage> checkSetUp)
+    private static LockedMessageException? Check(Type type, LockPolicies policies, Action<LockedMessage> validateSetup)
     {
         try
         {
             var message = LockedMessage.Find(type, policies)!;
-            if (message.Fenced is not null && BehaviorsOf(type).Any(static one => one.GetGenericTypeDefinition() == typeof(IStreamPipelineBehavior<,>)))
-                return FencedStream(type);
-            checkSetUp(message);
+            if (message.Fenced is not null && GetBehaviorServiceTypes(type).Any(static behavior => behavior.GetGenericTypeDefinition() == typeof(IStreamPipelineBehavior<,>)))
+                return CreateFencedStreamError(type);
+            validateSetup(message);
             return null;
         }
-        catch (LockedMessageException mistake)
+        catch (LockedMessageException error)
         {
-            return mistake;
+            return error;
         }
         catch (InvalidOperationException missing)
         {

@@ -21,7 +21,7 @@ internal sealed class FenceMark(ILockLease lease)
     public BsonDocument Value => new() { { "token", lease.FencingToken.Value }, { "leaseId", lease.LeaseId } };
 
     /// <summary>Gets a filter that matches the documents that reject this lease.</summary>
-    public BsonDocument Refusing => new("$or", new BsonArray
+    public BsonDocument RejectionFilter => new("$or", new BsonArray
     {
         new BsonDocument($"{Path}.token", new BsonDocument("$gt", lease.FencingToken.Value)),
         new BsonDocument { { $"{Path}.token", lease.FencingToken.Value }, { $"{Path}.leaseId", new BsonDocument("$ne", lease.LeaseId) } },

@@ -33,7 +33,7 @@ internal sealed class FencedDocument<TDocument>
             $"The filter of a fenced write under lock '{lease.Name}' must compare _id with one value, as in: order => order.Id == id. "
             + "It can have additional conditions.",
             nameof(filter));
-        var isNotRejected = new BsonDocument("$nor", new BsonArray(_marks.Select(static mark => mark.Refusing)));
+        var isNotRejected = new BsonDocument("$nor", new BsonArray(_marks.Select(static mark => mark.RejectionFilter)));
         _filter = new BsonDocument("$and", new BsonArray { conditions, isNotRejected });
     }
 
@@ -42,7 +42,7 @@ internal sealed class FencedDocument<TDocument>
         _lease.ThrowIfLost();
         var found = await _collection.FindOneAndUpdateAsync(_filter, WithMarks(new BsonDocument()), ReturnMarked, cancellationToken).ConfigureAwait(false);
         if (found is null)
-            await ThrowIfRefusedAsync(collation: null, cancellationToken).ConfigureAwait(false);
+            await ThrowIfRejectedAsync(collation: null, cancellationToken).ConfigureAwait(false);
         return found;
     }
 
@@ -50,36 +50,36 @@ internal sealed class FencedDocument<TDocument>
     {
         _lease.ThrowIfLost();
         var marked = WithMarks(update.Render(_rendering));
-        for (var isRepeated = false; ; isRepeated = true)
+        for (var isRetry = false; ; isRetry = true)
         {
             try
             {
                 var result = await _collection.UpdateOneAsync(_filter, marked, options, cancellationToken).ConfigureAwait(false);
                 if (result is { MatchedCount: 0, UpsertedId: null })
-                    await ThrowIfRefusedAsync(options?.Collation, cancellationToken).ConfigureAwait(false);
+                    await ThrowIfRejectedAsync(options?.Collation, cancellationToken).ConfigureAwait(false);
                 return result;
             }
-            catch (MongoWriteException taken) when (options is { IsUpsert: true } && taken.WriteError?.Category == ServerErrorCategory.DuplicateKey)
+            catch (MongoWriteException duplicate) when (options is { IsUpsert: true } && duplicate.WriteError?.Category == ServerErrorCategory.DuplicateKey)
             {
                 // A rejected upsert tries to insert the ID again. So does an upsert that loses a race with another insert, and its second attempt performs
                 // the update.
-                await ThrowIfRefusedAsync(options.Collation, cancellationToken).ConfigureAwait(false);
-                if (isRepeated)
+                await ThrowIfRejectedAsync(options.Collation, cancellationToken).ConfigureAwait(false);
+                if (isRetry)
                     throw;
             }
         }
     }
 
     // The token of a mark only increases, so a mark that has rejected the write still rejects the lease here.
-    private async Task ThrowIfRefusedAsync(Collation? collation, CancellationToken cancellationToken)
+    private async Task ThrowIfRejectedAsync(Collation? collation, CancellationToken cancellationToken)
     {
         var newest = _collection.WithReadPreference(ReadPreference.Primary).WithReadConcern(ReadConcern.Local);
         foreach (var mark in _marks)
         {
-            var refusing = mark.Refusing.Add("_id", new BsonDocument("$eq", _id));
+            var rejectionFilter = mark.RejectionFilter.Add("_id", new BsonDocument("$eq", _id));
             var options = new CountOptions { Collation = collation, Limit = 1 };
-            if (await newest.CountDocumentsAsync(refusing, options, cancellationToken).ConfigureAwait(false) > 0)
-                throw mark.Lease.Refusal($"the document in '{_collection.CollectionNamespace.CollectionName}'");
+            if (await newest.CountDocumentsAsync(rejectionFilter, options, cancellationToken).ConfigureAwait(false) > 0)
+                throw mark.Lease.CreateRejection($"the document in '{_collection.CollectionNamespace.CollectionName}'");
         }
     }
 

@@ -9,9 +9,9 @@ internal static class FencedLeases
 
     /// <summary>Creates the exception for a rejected write.</summary>
     /// <param name="lease">The lease of a single lock.</param>
-    /// <param name="witness">A description of where the newer token is stored, such as "collection 'lock_fence'".</param>
-    public static LockLostException Refusal(this ILockLease lease, string witness) => new(
+    /// <param name="location">A description of where the newer token is stored, such as "collection 'lock_fence'".</param>
+    public static LockLostException CreateRejection(this ILockLease lease, string location) => new(
         lease.Name,
-        $"A write under lock '{lease.Name}' was rejected because {witness} has a newer fencing token than {lease.FencingToken}, or the same token "
+        $"A write under lock '{lease.Name}' was rejected because {location} has a newer fencing token than {lease.FencingToken}, or the same token "
         + "from another lease.");
 }

@@ -46,7 +46,7 @@ public sealed class MongoAnswerStore : IAnswerStore
         ArgumentNullException.ThrowIfNull(answer);
         return SessionTransaction.RunOrDoomAsync(session, _records, answer.Name, async () =>
         {
-            var stored = await _records.WriteAsync(session, Keep(answer), cancellationToken).ConfigureAwait(false);
+            var stored = await _records.WriteAsync(session, CreateWrite(answer), cancellationToken).ConfigureAwait(false);
             if (ToRecord(stored).Token != answer.Token)
             {
                 throw new LockLostException(
@@ -61,15 +61,15 @@ public sealed class MongoAnswerStore : IAnswerStore
     public ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(answer);
-        return OrUnavailableAsync(
-            answer.Name, async () => ToRecord(await _records.WriteAsync(Keep(answer), cancellationToken).ConfigureAwait(false)).Token == answer.Token);
+        return ExecuteAsync(
+            answer.Name, async () => ToRecord(await _records.WriteAsync(CreateWrite(answer), cancellationToken).ConfigureAwait(false)).Token == answer.Token);
     }
 
     /// <inheritdoc/>
     public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return OrUnavailableAsync(
+        return ExecuteAsync(
             name, async () => await _records.FindAsync(name, cancellationToken).ConfigureAwait(false) is { } found ? ToRecord(found) : null);
     }
 
@@ -78,32 +78,32 @@ public sealed class MongoAnswerStore : IAnswerStore
         LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        var hasEnded = Expressions.Call("$lte", $"${Expressions.EndsAt}", "$$NOW");
-        var isRepeated = Expressions.Call(
+        var hasExpired = Expressions.Call("$lte", $"${Expressions.EndsAt}", "$$NOW");
+        var isRetry = Expressions.Call(
             "$and", Expressions.Call("$not", "$answer"), Expressions.Call("$eq", "$request", request.ToArray()), HasNoLaterToken(token));
-        var begin = new TokenWrite(name, token, Expressions.Call("$or", hasEnded, isRepeated), new BsonDocument("request", request.ToArray()), keepFor);
-        return OrUnavailableAsync(name, async () => ToRecord(await _records.WriteAsync(begin, cancellationToken).ConfigureAwait(false)));
+        var begin = new TokenWrite(name, token, Expressions.Call("$or", hasExpired, isRetry), new BsonDocument("request", request.ToArray()), keepFor);
+        return ExecuteAsync(name, async () => ToRecord(await _records.WriteAsync(begin, cancellationToken).ConfigureAwait(false)));
     }
 
-    private static TokenWrite Keep(AnswerToKeep answer) => new(
-        answer.Name,
-        answer.Token,
-        HasNoLaterToken(answer.Token),
-        new BsonDocument { { "request", answer.Request.ToArray() }, { "answer", answer.Answer.ToArray() } },
-        answer.KeepFor);
+    private static TokenWrite CreateWrite(AnswerToKeep response) => new(
+        response.Name,
+        response.Token,
+        HasNoLaterToken(response.Token),
+        new BsonDocument { { "request", response.Request.ToArray() }, { "answer", response.Answer.ToArray() } },
+        response.KeepFor);
 
     private static BsonDocument HasNoLaterToken(FencingToken token) => Expressions.Call("$lte", "$token", token.Value);
 
     private static AnswerRecord ToRecord(BsonDocument record) => new(
         new FencingToken(record["token"].AsInt64),
         record["request"].AsByteArray,
-        record.TryGetValue("answer", out var answer) ? answer.AsByteArray : default(ReadOnlyMemory<byte>?));
+        record.TryGetValue("answer", out var response) ? response.AsByteArray : default(ReadOnlyMemory<byte>?));
 
-    private static async ValueTask<T> OrUnavailableAsync<T>(LockName name, Func<Task<T>> ask)
+    private static async ValueTask<T> ExecuteAsync<T>(LockName name, Func<Task<T>> operation)
     {
         try
         {
-            return await ask().ConfigureAwait(false);
+            return await operation().ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is MongoException or TimeoutException)
         {

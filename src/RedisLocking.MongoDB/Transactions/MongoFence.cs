@@ -17,12 +17,12 @@ public sealed class MongoFence
     public const string DefaultCollection = "lock_fence";
 
     /// <summary>The value that is stored as the lease ID if the token was raised without a lease.</summary>
-    private const string RaisedBy = "raised";
+    private const string RaisedLeaseId = "raised";
 
     private const string LeaseId = "leaseId";
 
     // A holder that is paused for longer than this is stopped only when its own clock shows that its lease has expired.
-    private static readonly TimeSpan KeepFor = TimeSpan.FromDays(30);
+    private static readonly TimeSpan Retention = TimeSpan.FromDays(30);
 
     private readonly TokenCollection _fences;
 
@@ -46,7 +46,7 @@ public sealed class MongoFence
     {
         await _fences.Database.RunCommandAsync<BsonDocument>(new BsonDocument("ping", 1), cancellationToken: cancellationToken).ConfigureAwait(false);
         if (SessionTransaction.IsStandalone(_fences.Database.Client))
-            throw SessionTransaction.NoTransactions();
+            throw SessionTransaction.CreateStandaloneException();
         await _fences.EnsureAsync(cancellationToken).ConfigureAwait(false);
     }
 
@@ -74,10 +74,10 @@ public sealed class MongoFence
             lease.ThrowIfLost();
             foreach (var single in lease.Singles())
             {
-                var write = Pass(single.Name, single.FencingToken, single.LeaseId);
+                var write = CreateWrite(single.Name, single.FencingToken, single.LeaseId);
                 var fence = await _fences.WriteAsync(session, write, cancellationToken).ConfigureAwait(false);
                 if (fence["token"] != single.FencingToken.Value || fence[LeaseId] != single.LeaseId)
-                    throw single.Refusal($"collection '{_fences.Namespace.CollectionName}'");
+                    throw single.CreateRejection($"collection '{_fences.Namespace.CollectionName}'");
             }
         });
     }
@@ -93,14 +93,14 @@ public sealed class MongoFence
     public Task RaiseAsync(LockName name, FencingToken token, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return _fences.WriteAsync(Pass(name, token, RaisedBy), cancellationToken);
+        return _fences.WriteAsync(CreateWrite(name, token, RaisedLeaseId), cancellationToken);
     }
 
-    private static TokenWrite Pass(LockName name, FencingToken token, string leaseId)
+    private static TokenWrite CreateWrite(LockName name, FencingToken token, string leaseId)
     {
-        var isOwn = Expressions.Call(
+        var isSameLease = Expressions.Call(
             "$and", Expressions.Call("$eq", "$token", token.Value), Expressions.Call("$eq", $"${LeaseId}", Expressions.Text(leaseId)));
-        var passes = Expressions.Call("$or", Expressions.Call("$lt", "$token", token.Value), isOwn);
-        return new TokenWrite(name, token, passes, new BsonDocument(LeaseId, Expressions.Text(leaseId)), KeepFor);
+        var passes = Expressions.Call("$or", Expressions.Call("$lt", "$token", token.Value), isSameLease);
+        return new TokenWrite(name, token, passes, new BsonDocument(LeaseId, Expressions.Text(leaseId)), Retention);
     }
 }

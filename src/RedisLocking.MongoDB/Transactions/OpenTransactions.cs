@@ -14,7 +14,7 @@ internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection
     private const int MaxEntries = 16;
 
     // Far longer than a transaction may last, which is 60 s by default.
-    private static readonly TimeSpan KeepFor = TimeSpan.FromHours(1);
+    private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
 
     private static readonly UpdateOptions Upsert = new() { IsUpsert = true };
 
@@ -38,26 +38,26 @@ internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection
         var fields = new BsonDocument
         {
             { "entries", Expressions.Call("$slice", Expressions.Call("$concatArrays", others, new BsonArray { entry }), -MaxEntries) },
-            { Expressions.EndsAt, Expressions.FromNow(KeepFor) },
+            { Expressions.EndsAt, Expressions.FromNow(Retention) },
         };
         return Collection.UpdateOneAsync(Expressions.Id(name), Expressions.Update("$set", fields), Upsert, cancellationToken);
     }
 
     /// <summary>Aborts the listed transactions that have a smaller token. Their holders have lost the lock.</summary>
-    public async Task AbortEarlierAsync(LockName name, FencingToken token, CancellationToken cancellationToken)
+    public async Task AbortOlderAsync(LockName name, FencingToken token, CancellationToken cancellationToken)
     {
         // Most of these transactions have already ended, which MongoDB reports as an error. If the database is unavailable, the waiting write reports that.
-        await AbortEarlierCoreAsync(name, token, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await AbortOlderCoreAsync(name, token, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    private async Task AbortEarlierCoreAsync(LockName name, FencingToken token, CancellationToken cancellationToken)
+    private async Task AbortOlderCoreAsync(LockName name, FencingToken token, CancellationToken cancellationToken)
     {
         if (await Collection.Find(Expressions.Id(name)).FirstOrDefaultAsync(cancellationToken).ConfigureAwait(false) is not { } list)
             return;
 
-        var earlier = list["entries"].AsBsonArray.Where(entry => entry["token"].AsInt64 < token.Value);
-        await Task.WhenAll(earlier.Select(entry => AbortAsync(entry, cancellationToken))).ConfigureAwait(false);
+        var older = list["entries"].AsBsonArray.Where(entry => entry["token"].AsInt64 < token.Value);
+        await Task.WhenAll(older.Select(entry => AbortAsync(entry, cancellationToken))).ConfigureAwait(false);
     }
 
     // killSessions could also abort a later transaction, because drivers reuse sessions. This command identifies a single transaction and needs no privilege.

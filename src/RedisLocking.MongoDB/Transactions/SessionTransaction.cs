@@ -11,7 +11,7 @@ internal static class SessionTransaction
     private static readonly TimeSpan DoomTimeout = TimeSpan.FromSeconds(10);
 
     // MongoDB rejects every transaction with this read concern.
-    private static readonly TransactionOptions Unacceptable = new(ReadConcern.Linearizable, writeConcern: WriteConcern.W1);
+    private static readonly TransactionOptions InvalidOptions = new(ReadConcern.Linearizable, writeConcern: WriteConcern.W1);
 
     /// <exception cref="ArgumentException">The session has no transaction, or belongs to another client than the database.</exception>
     /// <exception cref="InvalidOperationException">The MongoDB server doesn't support transactions.</exception>
@@ -37,7 +37,7 @@ internal static class SessionTransaction
         }
         catch (MongoException failure) when (IsStandalone(session.Client))
         {
-            throw NoTransactions(failure);
+            throw CreateStandaloneException(failure);
         }
         catch when (!IsStandalone(session.Client))
         {
@@ -49,7 +49,7 @@ internal static class SessionTransaction
     /// <summary>Returns whether the client is connected to a standalone server, which rejects every command in a transaction.</summary>
     public static bool IsStandalone(IMongoClient client) => client.Cluster.Description.Servers.Any(static server => server.Type == ServerType.Standalone);
 
-    public static InvalidOperationException NoTransactions(Exception? failure = null) => new(
+    public static InvalidOperationException CreateStandaloneException(Exception? failure = null) => new(
         "This MongoDB is a standalone server, which has no transactions. Make it a replica set, which may have a single member: start mongod with --replSet, "
         + $"and run rs.initiate() once. Or fence single documents with {nameof(FencedDocumentExtensions.UpdateFencedAsync)}, which needs no transaction.",
         failure);
@@ -62,7 +62,7 @@ internal static class SessionTransaction
     {
         using var timeout = new CancellationTokenSource(DoomTimeout, TimeProvider.System);
         await session.AbortTransactionAsync(timeout.Token).ConfigureAwait(false);
-        session.StartTransaction(Unacceptable);
+        session.StartTransaction(InvalidOptions);
 
         // The driver reports the commit of an unused transaction as successful, so an invalid query is sent in it. That query has a higher transaction
         // number, so that MongoDB fails later commands with TransactionTooOld. WithTransactionAsync would retry NoSuchTransaction for two minutes.
@@ -74,7 +74,7 @@ internal static class SessionTransaction
             { "txnNumber", session.WrappedCoreSession.AdvanceTransactionNumber() },
         };
         var database = session.Client.GetDatabase(collection.DatabaseNamespace.DatabaseName);
-        Task refused = database.RunCommandAsync<BsonDocument>(session, query, ReadPreference.Primary, timeout.Token);
-        await refused.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task rejected = database.RunCommandAsync<BsonDocument>(session, query, ReadPreference.Primary, timeout.Token);
+        await rejected.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

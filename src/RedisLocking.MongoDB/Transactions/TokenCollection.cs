@@ -70,7 +70,7 @@ internal sealed class TokenCollection
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (written.IsCompleted)
                 return await written.ConfigureAwait(false);
-            await _open.AbortEarlierAsync(write.Name, write.Token, cancellationToken).ConfigureAwait(false);
+            await _open.AbortOlderAsync(write.Name, write.Token, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -87,7 +87,7 @@ internal sealed class TokenCollection
         catch (MongoCommandException conflict) when (conflict.Code == WriteConflict)
         {
             // The conflict has aborted this transaction. Abort the older ones too, so that its retry finds the document unlocked.
-            await _open.AbortEarlierAsync(write.Name, write.Token, cancellationToken).ConfigureAwait(false);
+            await _open.AbortOlderAsync(write.Name, write.Token, cancellationToken).ConfigureAwait(false);
             throw;
         }
     }

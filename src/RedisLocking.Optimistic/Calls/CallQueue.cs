@@ -112,7 +112,7 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
             return null;
         _inFlight++;
         var batch = new CallBatch(_waiting.Dequeue(), _script);
-        while (runner.Connection.Cluster.IsKnownToBeNoCluster && _waiting.TryPeek(out var next) && batch.TryAdd(next))
+        while (runner.Connection.Cluster.IsKnownToBeStandalone && _waiting.TryPeek(out var next) && batch.TryAdd(next))
             _waiting.Dequeue();
         return batch;
     }

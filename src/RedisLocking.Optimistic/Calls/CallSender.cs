@@ -78,7 +78,7 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
                 call.Cancel();
             else if (sending.IsRejected || call.Deadline - runner.Clock.Now <= ScriptRunner.MinAttemptTime)
                 call.OnFailure(
-                    new StoreUnavailableException(call.Name, failure?.Message ?? runner.LastTransientError ?? ServerErrors.NoAnswer, mayHaveHappened, failure));
+                    new StoreUnavailableException(call.Name, failure?.Message ?? runner.LastTransientError ?? ServerErrors.TimeoutReason, mayHaveHappened, failure));
         }
     }
 }

@@ -46,7 +46,7 @@ internal abstract class StoreCall(CallKind kind, string name)
     /// <summary>Converts an error of the script to an exception.</summary>
     public virtual Exception ToException(string error)
     {
-        var failure = ServerErrors.OfLayout(error, kind.Script);
+        var failure = ServerErrors.FromScriptError(error, kind.Script);
         return new StoreUnavailableException(Name, failure.Message, mayHaveHappened: false, failure);
     }
 }

@@ -12,13 +12,13 @@ internal static class RedisStoreOptionsRules
     public static List<string> FindErrors(RedisStoreOptions options)
     {
         var errors = new List<string>();
-        if (options.ConnectionString is { } connection && RedisLockOptionsRules.WhyUnusable(connection) is { } why)
-            errors.Add($"{nameof(options.ConnectionString)} cannot be used: {why}");
-        if (options.PasswordFile is { } path && PasswordFile.WhyUnusable(path) is { } unreadable)
-            errors.Add($"{nameof(options.PasswordFile)} cannot be used: {unreadable}");
-        if (!IsName(options.KeyPrefix))
+        if (options.ConnectionString is { } connection && RedisLockOptionsRules.ValidateConnectionString(connection) is { } connectionError)
+            errors.Add($"{nameof(options.ConnectionString)} cannot be used: {connectionError}");
+        if (options.PasswordFile is { } path && PasswordFile.Validate(path) is { } fileError)
+            errors.Add($"{nameof(options.PasswordFile)} cannot be used: {fileError}");
+        if (!IsValidName(options.KeyPrefix))
             errors.Add($"{nameof(options.KeyPrefix)} must be 1 to 128 characters without braces and control characters.");
-        if (options.Partition is not null && !IsName(options.Partition))
+        if (options.Partition is not null && !IsValidName(options.Partition))
             errors.Add($"{nameof(options.Partition)} must be 1 to 128 characters without braces and control characters, or null.");
         if (options.OperationDeadline < MinDeadline || options.OperationDeadline > MaxDeadline)
             errors.Add($"{nameof(options.OperationDeadline)} is {options.OperationDeadline}; it must be between 10 ms and 1 min.");
@@ -27,7 +27,7 @@ internal static class RedisStoreOptionsRules
 
     /// <summary>Validates the options and returns them.</summary>
     /// <exception cref="ArgumentException">An option is invalid. The message identifies it.</exception>
-    public static RedisStoreOptions Validated(RedisStoreOptions options, bool needsConnection)
+    public static RedisStoreOptions Validate(RedisStoreOptions options, bool needsConnection)
     {
         ArgumentNullException.ThrowIfNull(options);
         var errors = FindErrors(options);
@@ -38,6 +38,6 @@ internal static class RedisStoreOptionsRules
         return options;
     }
 
-    private static bool IsName(string? text) =>
+    private static bool IsValidName(string? text) =>
         text is { Length: > 0 and <= MaxNameLength } && !text.Any(character => character is '{' or '}' || char.IsControl(character));
 }

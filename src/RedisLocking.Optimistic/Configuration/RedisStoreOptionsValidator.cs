@@ -12,6 +12,6 @@ internal sealed class RedisStoreOptionsValidator : IValidateOptions<RedisStoreOp
             return ValidateOptionsResult.Success;
 
         // The warnings won't be logged, and they often explain the error.
-        return ValidateOptionsResult.Fail([.. errors.Select(rule => $"{nameof(RedisStoreOptions)}.{rule}"), .. options.SettingWarnings]);
+        return ValidateOptionsResult.Fail([.. errors.Select(error => $"{nameof(RedisStoreOptions)}.{error}"), .. options.SettingWarnings]);
     }
 }

@@ -33,7 +33,7 @@ public static class RedisOptimisticServiceCollectionExtensions
     /// <param name="configure">A callback that configures the other options.</param>
     public static IServiceCollection AddRedisOptimisticStore(
         this IServiceCollection services, string connectionString, Action<RedisStoreOptions>? configure = null) =>
-        services.AddStore(key: null, options => options.Configure(With(connectionString, configure)), connection: null);
+        services.AddStore(key: null, options => options.Configure(WithConnectionString(connectionString, configure)), connection: null);
 
     /// <summary>Adds a store that uses an application-managed connection.</summary>
     /// <param name="services">The service collection.</param>
@@ -67,7 +67,7 @@ public static class RedisOptimisticServiceCollectionExtensions
         this IServiceCollection services, object key, string connectionString, Action<RedisStoreOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return services.AddStore(key, options => options.Configure(With(connectionString, configure)), connection: null);
+        return services.AddStore(key, options => options.Configure(WithConnectionString(connectionString, configure)), connection: null);
     }
 
     /// <summary>
@@ -103,13 +103,13 @@ public static class RedisOptimisticServiceCollectionExtensions
         var name = key is null ? Options.Options.DefaultName : OptionsName.FromKey(key);
         configure(services.AddOptions<RedisStoreOptions>(name).AddSettingsMonitor().ValidateOnStart());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<RedisStoreOptions>, RedisStoreOptionsValidator>());
-        StartConnector.Add<IVersionedStore>(services, key);
+        StartupConnector.Add<IVersionedStore>(services, key);
         return key is null
-            ? services.AddSingleton<IVersionedStore>(provider => StartConnector.Track(provider, Make(provider, name, connection)))
-            : services.AddKeyedSingleton<IVersionedStore>(key, (provider, _) => StartConnector.Track(provider, Make(provider, name, connection)));
+            ? services.AddSingleton<IVersionedStore>(provider => StartupConnector.Track(provider, CreateStore(provider, name, connection)))
+            : services.AddKeyedSingleton<IVersionedStore>(key, (provider, _) => StartupConnector.Track(provider, CreateStore(provider, name, connection)));
     }
 
-    private static RedisVersionedStore Make(IServiceProvider services, string name, Func<IServiceProvider, IConnectionMultiplexer>? connection)
+    private static RedisVersionedStore CreateStore(IServiceProvider services, string name, Func<IServiceProvider, IConnectionMultiplexer>? connection)
     {
         var options = services.GetRequiredService<IOptionsMonitor<RedisStoreOptions>>().Get(name);
         var settings = services.GetRequiredService<SettingsMonitor<RedisStoreOptions>>();
@@ -137,9 +137,9 @@ public static class RedisOptimisticServiceCollectionExtensions
         return store;
     }
 
-    private static Action<RedisStoreOptions> With(string connectionString, Action<RedisStoreOptions>? configure)
+    private static Action<RedisStoreOptions> WithConnectionString(string connectionString, Action<RedisStoreOptions>? configure)
     {
-        if (!BuildTime.IsNow)
+        if (!BuildTime.IsGeneratingDocument)
             ArgumentNullException.ThrowIfNull(connectionString);
         return options =>
         {

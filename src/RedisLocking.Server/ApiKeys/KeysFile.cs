@@ -35,7 +35,7 @@ internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Error
         if (invalidIndex >= 0)
             return Invalid($"The file is not UTF-8 at line {text.AsSpan(0, invalidIndex).Count('\n') + 1}. Save it as UTF-8 instead of ANSI or Windows-1252.");
         var json = Encoding.UTF8.GetBytes(text);
-        if (JsonSyntax.FindMistake(json, isForPeople: true) is { } syntaxError)
+        if (JsonSyntax.FindError(json, isLenient: true) is { } syntaxError)
             return Invalid($"The file is {syntaxError}.");
 
         IConfiguration configuration;
@@ -50,7 +50,7 @@ internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Error
 
         var reader = new SettingsReader();
         reader.Read(configuration, KnownSettings);
-        if (reader.Mistakes is [var first, ..])
+        if (reader.Errors is [var first, ..])
             return Invalid(first);
         var section = configuration.GetSection(AccessOptions.KeysSetting.Name);
         return section.Exists() ? new KeysFile(ApiKeyOptions.ReadAll(section), Error: null, text) : Invalid("The file has no ApiKeys.");

@@ -25,7 +25,7 @@ internal static class JsonRequestBody
         }
         catch (JsonException exception)
         {
-            if (JsonSyntax.FindMistake(text.Span) is { } syntaxError)
+            if (JsonSyntax.FindError(text.Span) is { } syntaxError)
                 throw ProblemException.BadRequest($"The body is {syntaxError}.");
             var location = exception.Path is { Length: > 1 } path ? $" The error is at {path}." : "";
             throw ProblemException.BadRequest($"The body must be {expectedFormat}.{location}");

@@ -18,7 +18,7 @@ internal readonly record struct StoredJson(ReadOnlyMemory<byte> Bytes)
     /// <exception cref="ProblemException">The body isn't valid JSON, or some clients couldn't parse it.</exception>
     public static ReadOnlyMemory<byte> Validate(ReadOnlyMemory<byte> body)
     {
-        if (JsonSyntax.FindMistake(body.Span) is { } syntaxError)
+        if (JsonSyntax.FindError(body.Span) is { } syntaxError)
             throw ProblemException.BadRequest($"The body is {syntaxError}.");
         ThrowIfUnreadable(body.Span, "The value");
         try

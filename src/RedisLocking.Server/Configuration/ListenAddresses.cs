@@ -7,7 +7,7 @@ internal static class ListenAddresses
     public const string Endpoints = "Kestrel:Endpoints";
 
     /// <summary>Returns the configured addresses, if any. As in ASP.NET Core, endpoints take precedence over URLs, and URLs over ports.</summary>
-    public static string[] Of(IConfiguration configuration)
+    public static string[] Read(IConfiguration configuration)
     {
         string[] Split(string key) => configuration[key]?.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
         var endpoints = configuration.GetSection(Endpoints).GetChildren().Select(endpoint => endpoint["Url"]).OfType<string>().ToArray();

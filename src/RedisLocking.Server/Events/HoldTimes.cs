@@ -24,6 +24,6 @@ internal sealed class HoldTimes(LockMetrics metrics)
 
         // The duration can be negative if the clock of the other instance is behind.
         if (held is { } duration)
-            metrics.HeldFor(LeaseKind.GetTagValue(leaseId), duration > TimeSpan.Zero ? duration : TimeSpan.Zero);
+            metrics.RecordHoldDuration(LeaseKind.GetTagValue(leaseId), duration > TimeSpan.Zero ? duration : TimeSpan.Zero);
     }
 }

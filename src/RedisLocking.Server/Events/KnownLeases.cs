@@ -68,13 +68,13 @@ internal sealed class KnownLeases(LockMetrics metrics)
         }
 
         foreach (var kind in unknown.Keys.Union(_unknownByKind.Keys, StringComparer.Ordinal))
-            metrics.Held(kind, unknown.GetValueOrDefault(kind) - _unknownByKind.GetValueOrDefault(kind));
+            metrics.ChangeHeldCount(kind, unknown.GetValueOrDefault(kind) - _unknownByKind.GetValueOrDefault(kind));
         _unknownByKind = unknown;
     }
 
     private void Measure(KnownLease lease, int change)
     {
         if (LeaseKind.IsDetached(lease.Id))
-            metrics.Held(LeaseKind.GetTagValue(lease.Id), change);
+            metrics.ChangeHeldCount(LeaseKind.GetTagValue(lease.Id), change);
     }
 }

@@ -21,7 +21,7 @@ internal sealed class IdempotencyKey
     private IdempotencyKey(string caller, string key) => _record = new RecordKey($"{caller.Length}:{caller}{key}");
 
     /// <summary>Gets the key of the record in the store.</summary>
-    public string StorageKey => _record.Place;
+    public string StorageKey => _record.RecordName;
 
     /// <summary>Returns the idempotency key of the request, or null if it has none.</summary>
     public static IdempotencyKey? FromRequest(HttpContext context)

@@ -8,20 +8,20 @@ namespace RedisLocking.Server.Json;
 /// <summary>Finds the first syntax error in a JSON document.</summary>
 internal static class JsonSyntax
 {
-    private const int MostLevels = 1000;
+    private const int MaxNesting = 1000;
 
     /// <summary>Returns a description of the error that completes a sentence such as "The body is", or null if the JSON is valid.</summary>
     /// <param name="text">The UTF-8 document, without a byte order mark.</param>
-    /// <param name="isForPeople">Whether comments and trailing commas are allowed.</param>
-    public static string? FindMistake(ReadOnlySpan<byte> text, bool isForPeople = false)
+    /// <param name="isLenient">Whether comments and trailing commas are allowed.</param>
+    public static string? FindError(ReadOnlySpan<byte> text, bool isLenient = false)
     {
-        if (FindOtherEncoding(text) is { } encoding)
+        if (FindEncodingError(text) is { } encoding)
             return encoding;
         var reader = new Utf8JsonReader(text, new JsonReaderOptions
         {
-            MaxDepth = MostLevels,
-            AllowTrailingCommas = isForPeople,
-            CommentHandling = isForPeople ? JsonCommentHandling.Skip : JsonCommentHandling.Disallow,
+            MaxDepth = MaxNesting,
+            AllowTrailingCommas = isLenient,
+            CommentHandling = isLenient ? JsonCommentHandling.Skip : JsonCommentHandling.Disallow,
         });
         try
         {
@@ -32,17 +32,17 @@ internal static class JsonSyntax
 
             return null;
         }
-        catch (JsonException mistake)
+        catch (JsonException exception)
         {
-            var line = (int)(mistake.LineNumber ?? 0);
-            var at = OffsetOf(text, line, (int)(mistake.BytePositionInLine ?? 0));
-            var character = Encoding.UTF8.GetCharCount(text[OffsetOf(text, line, 0)..at]) + 1;
-            var why = reader.CurrentDepth >= MostLevels ? $"there are more than {MostLevels} levels" : Explain(text[at..], text[..at], isForPeople);
-            return string.Create(CultureInfo.InvariantCulture, $"not valid JSON at line {line + 1}, character {character}: {why}");
+            var line = (int)(exception.LineNumber ?? 0);
+            var errorOffset = GetOffset(text, line, (int)(exception.BytePositionInLine ?? 0));
+            var character = Encoding.UTF8.GetCharCount(text[GetOffset(text, line, 0)..errorOffset]) + 1;
+            var reason = reader.CurrentDepth >= MaxNesting ? $"there are more than {MaxNesting} levels" : Explain(text[errorOffset..], text[..errorOffset], isLenient);
+            return string.Create(CultureInfo.InvariantCulture, $"not valid JSON at line {line + 1}, character {character}: {reason}");
         }
     }
 
-    private static string? FindOtherEncoding(ReadOnlySpan<byte> text)
+    private static string? FindEncodingError(ReadOnlySpan<byte> text)
     {
         var hasUtf16Mark = text.StartsWith((ReadOnlySpan<byte>)[0xFF, 0xFE]) || text.StartsWith((ReadOnlySpan<byte>)[0xFE, 0xFF]);
         var startsWithZeroByte = text[..Math.Min(2, text.Length)].Contains((byte)0);
@@ -87,7 +87,7 @@ internal static class JsonSyntax
         };
     }
 
-    private static int OffsetOf(ReadOnlySpan<byte> text, int line, int column)
+    private static int GetOffset(ReadOnlySpan<byte> text, int line, int column)
     {
         var offset = 0;
         for (; line > 0 && text[offset..].IndexOf((byte)'\n') is var end and >= 0; line--)

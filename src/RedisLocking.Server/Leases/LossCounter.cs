@@ -32,7 +32,7 @@ internal sealed class LossCounter(
     {
         if (!await IsFirstAsync(lease, cancellationToken))
             return;
-        metrics.Lost(LeaseKind.GetTagValue(lease.Id), lease.Reason);
+        metrics.RecordLoss(LeaseKind.GetTagValue(lease.Id), lease.Reason);
         logger.LeaseLost(lease.Id, lease.Name, lease.Owner, lease.Reason);
     }
 

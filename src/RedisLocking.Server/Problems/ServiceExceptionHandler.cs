@@ -38,7 +38,7 @@ internal sealed class ServiceExceptionHandler(TimeProvider time, ILogger<Service
                 return ServiceProblems.LockTypeMismatch(otherKind.Message);
 
             case LockUnavailableException or StoreUnavailableException { MayHaveHappened: false }
-                when exception.InnerException is StoreFailure failure && ServerErrors.IsRefusedCommand(failure.Message):
+                when exception.InnerException is StoreFailure failure && ServerErrors.IsRejectedCommand(failure.Message):
                 _logger.StoreUnavailable(exception.Message);
                 return ServiceProblems.CommandRejected(context);
 

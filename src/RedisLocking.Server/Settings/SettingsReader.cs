@@ -8,7 +8,7 @@ internal sealed class SettingsReader
     private readonly SectionReader _reader = new();
 
     /// <summary>Gets the errors. Each message includes the name of the setting and the allowed format.</summary>
-    public IReadOnlyList<string> Mistakes =>
+    public IReadOnlyList<string> Errors =>
     [
         .. from problem in _reader.Problems
            where problem.Kind is not (SettingProblemKind.Suspicious or SettingProblemKind.ForeignName)

@@ -12,7 +12,7 @@ internal sealed class RedisMemory(StoreConnection connection)
     public async Task<IReadOnlyList<ServerMemory>> ReadAsync(CancellationToken cancellationToken)
     {
         var (primaries, _) = await connection.TryQueryAsync(
-            async () => ClientView.Primaries(await connection.OpenAsync(cancellationToken)).ToList(), cancellationToken);
+            async () => ClientView.GetPrimaries(await connection.OpenAsync(cancellationToken)).ToList(), cancellationToken);
         var servers = await Task.WhenAll((primaries ?? []).Select(server => ReadAsync(server, cancellationToken)));
         cancellationToken.ThrowIfCancellationRequested();
         return [.. servers.OfType<ServerMemory>()];
@@ -21,14 +21,14 @@ internal sealed class RedisMemory(StoreConnection connection)
     private async Task<ServerMemory?> ReadAsync(IServer server, CancellationToken cancellationToken)
     {
         var (info, failure) = await connection.TryQueryAsync(() => server.InfoRawAsync("memory"), cancellationToken);
-        if (failure is not (null or RedisCommandException) && !ServerErrors.IsRefusedCommand(failure.Message))
+        if (failure is not (null or RedisCommandException) && !ServerErrors.IsRejectedCommand(failure.Message))
             return null;
 
         // Redis excludes its replication and AOF buffers when it compares the usage with maxmemory.
         var used = ReadNumber("used_memory") - (ReadNumber("mem_not_counted_for_evict") ?? 0);
-        return new ServerMemory(EndPointText.Of(server.EndPoint), used, ReadNumber("maxmemory") is > 0 and var max ? max : null);
+        return new ServerMemory(EndPointText.Format(server.EndPoint), used, ReadNumber("maxmemory") is > 0 and var max ? max : null);
 
-        long? ReadNumber(string field) => long.TryParse(ServerQuestion.Field(info, field), CultureInfo.InvariantCulture, out var number) ? number : null;
+        long? ReadNumber(string field) => long.TryParse(ServerQuery.GetField(info, field), CultureInfo.InvariantCulture, out var number) ? number : null;
     }
 }
 

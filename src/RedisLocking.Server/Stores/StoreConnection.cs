@@ -23,9 +23,9 @@ internal sealed class StoreConnection : IHasConnections, IAsyncDisposable
         _time = time;
         _deadline = options.Value.OperationDeadline;
         KeyPrefix = options.Value.KeyPrefix;
-        ChannelPrefix = ConnectionText.ChannelPrefixOf(options.Value.ConnectionString!);
+        ChannelPrefix = ClientOptions.GetChannelPrefix(options.Value.ConnectionString!);
         var clock = new MonotonicClock(time);
-        _connection = RedisConnection.To(options.Value.ConnectionString!, clock, loggers.CreateLogger(LockLog.Category), options.Value.Credentials);
+        _connection = RedisConnection.Create(options.Value.ConnectionString!, clock, loggers.CreateLogger(LockLog.Category), options.Value.Credentials);
         Scripts = new ScriptResender(new ScriptRunner(_connection, new KeySpace(KeyPrefix), clock), _deadline);
 
         // Check the role periodically, because an instance that only subscribes makes no call that would reveal a failover.
@@ -73,7 +73,7 @@ internal sealed class StoreConnection : IHasConnections, IAsyncDisposable
 
     /// <summary>Runs a query, and returns its result or the exception. It waits no longer than the operation deadline.</summary>
     public async Task<(T? Result, Exception? Failure)> TryQueryAsync<T>(Func<Task<T>> operation, CancellationToken cancellationToken) =>
-        await ServerQuestion.AskAsync(operation, _deadline, Scripts.Runner.Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await ServerQuery.SendAsync(operation, _deadline, Scripts.Runner.Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
     public async ValueTask DisposeAsync()
     {

@@ -40,7 +40,7 @@ internal static class MetricsPort
         if (builder.Configuration.GetSection(ListenAddresses.Endpoints).Exists())
             builder.Configuration[$"{ListenAddresses.Endpoints}:Metrics:Url"] = address;
         else
-            builder.WebHost.UseUrls([.. ListenAddresses.Of(builder.Configuration).DefaultIfEmpty(FrameworkDefault), address]);
+            builder.WebHost.UseUrls([.. ListenAddresses.Read(builder.Configuration).DefaultIfEmpty(FrameworkDefault), address]);
     }
 
     /// <summary>Handles all requests on the metrics port. Call it first, because metrics need no other middleware.</summary>
@@ -57,7 +57,7 @@ internal static class MetricsPort
     /// <summary>Returns whether the metrics port listens on all addresses by default, although the service listens only on specific ones.</summary>
     public static bool IsWiderThanService(IConfiguration configuration, int port) =>
         FindHost(configuration) is null
-        && ListenAddresses.Of(configuration).Select(BindingAddress.Parse).Where(address => address.Port != port).All(IsSpecificAddress);
+        && ListenAddresses.Read(configuration).Select(BindingAddress.Parse).Where(address => address.Port != port).All(IsSpecificAddress);
 
     // For any host name other than localhost, Kestrel listens on all addresses.
     private static bool IsSpecificAddress(BindingAddress address) =>

@@ -196,7 +196,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     {
         var parts = (RedisResult[])reply!;
         var waiters = (long)parts[0];
-        failure = waiters < 0 ? ServerErrors.OfLayout((string)parts[1]!) : null;
+        failure = waiters < 0 ? ServerErrors.FromScriptError((string)parts[1]!) : null;
         if (failure is not null)
             return null;
 

@@ -51,7 +51,7 @@ internal sealed partial class ScannedServer
             if (_node is not null)
                 return ServerState.FromClusterNodes(await DescribeAsync("CLUSTER", "NODES").ConfigureAwait(false), run);
         }
-        catch (RedisServerException error) when (!ServerErrors.IsPassing(error) && !ServerErrors.IsMissingPermission(error) && !MayHaveOtherNodes(_node!))
+        catch (RedisServerException error) when (!ServerErrors.IsTransient(error) && !ServerErrors.IsMissingPermission(error) && !MayHaveOtherNodes(_node!))
         {
             // The endpoint has hash slots, but doesn't expose its shards.
             _node = null;
@@ -78,7 +78,7 @@ internal sealed partial class ScannedServer
             var info = await DescribeAsync("INFO", "server").ConfigureAwait(false);
             return RunIdRegex().Match(info) is { Success: true } found ? found.Groups["id"].Value : null;
         }
-        catch (RedisServerException error) when (!ServerErrors.IsPassing(error))
+        catch (RedisServerException error) when (!ServerErrors.IsTransient(error))
         {
             return null;
         }
@@ -90,7 +90,7 @@ internal sealed partial class ScannedServer
         {
             return (string)(await SendAsync(command, [part]).ConfigureAwait(false))!;
         }
-        catch (RedisCommandException error) when (!ServerErrors.IsPassing(error))
+        catch (RedisCommandException error) when (!ServerErrors.IsTransient(error))
         {
             return (string)(await SendAsync("EVAL", ScriptRunner.GetEvalArguments(AdministrationScripts.Describe, [], [command, part])).ConfigureAwait(false))!;
         }

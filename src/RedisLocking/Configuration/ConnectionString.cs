@@ -33,7 +33,7 @@ internal static partial class ConnectionString
         var unquoted = SettingValue.Unquote(text);
         try
         {
-            var isUrl = unquoted.Contains("://", StringComparison.Ordinal) && Scheme().IsMatch(unquoted);
+            var isUrl = unquoted.Contains("://", StringComparison.Ordinal) && SchemePattern().IsMatch(unquoted);
             return isUrl ? ParseUrl(unquoted) : ParseList(unquoted);
         }
         catch (FormatException) when (unquoted != text.Trim() && ParseOrNull(text) is { EndPoints.Count: > 0 })
@@ -45,27 +45,27 @@ internal static partial class ConnectionString
 
     private static ParsedConnectionString ParseUrl(string text)
     {
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var address) || address.Host.Length == 0)
+        if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || uri.Host.Length == 0)
         {
             throw new FormatException(
                 "it is not an address of the form 'redis://user:password@host:6379/0'. "
                 + "Percent-encode special characters in the password, such as '%2C' for a comma.");
         }
 
-        if (address.Scheme is not ("redis" or "rediss"))
+        if (uri.Scheme is not ("redis" or "rediss"))
             throw new FormatException("its scheme must be 'redis://', or 'rediss://' for TLS.");
-        if (address.Query.Length > 0 || address.Fragment.Length > 0)
+        if (uri.Query.Length > 0 || uri.Fragment.Length > 0)
             throw new FormatException("its URL has a query or a fragment. To specify more settings, use the form 'host:6379,option=value'.");
 
         // In 'redis://host,password=a@b', the end of the password is parsed as the host.
-        if (address.UserInfo.Contains($",{PasswordOption}", StringComparison.OrdinalIgnoreCase))
+        if (uri.UserInfo.Contains($",{PasswordOption}", StringComparison.OrdinalIgnoreCase))
             return new(new ConfigurationOptions(), IsMalformed: true);
 
-        var options = new ConfigurationOptions { Ssl = address.Scheme == "rediss", DefaultDatabase = Database(address) };
-        options.EndPoints.Add(address.DnsSafeHost, address.IsDefaultPort ? DefaultPort : address.Port);
+        var options = new ConfigurationOptions { Ssl = uri.Scheme == "rediss", DefaultDatabase = ParseDatabase(uri) };
+        options.EndPoints.Add(uri.DnsSafeHost, uri.IsDefaultPort ? DefaultPort : uri.Port);
 
         // A password without a user name belongs to the user 'default'. Older servers without users accept it too.
-        var credentials = address.UserInfo.Split(':', 2);
+        var credentials = uri.UserInfo.Split(':', 2);
         if (Uri.UnescapeDataString(credentials[0]) is { Length: > 0 } user && user != "default")
             options.User = user;
         if (credentials is [_, var password])
@@ -73,7 +73,7 @@ internal static partial class ConnectionString
         return new(options, IsMalformed: false);
     }
 
-    private static int? Database(Uri address) => address.AbsolutePath switch
+    private static int? ParseDatabase(Uri uri) => uri.AbsolutePath switch
     {
         "" or "/" => null,
         var path when int.TryParse(path[1..], NumberStyles.None, CultureInfo.InvariantCulture, out var number) => number,
@@ -107,7 +107,7 @@ internal static partial class ConnectionString
         var followingParts = parts[(passwordAt + 1)..end].Select(part => part.Trim()).Where(part => part.Length > 0).ToList();
         if (followingParts.TrueForAll(IsServer))
             return ParseWithClient(text);
-        if (followingParts.TrueForAll(static part => HostName().IsMatch(part) || IsServer(part)))
+        if (followingParts.TrueForAll(static part => HostNamePattern().IsMatch(part) || IsServer(part)))
         {
             throw new FormatException(
                 "the text after the password's comma could be a server or the rest of the password. "
@@ -144,7 +144,7 @@ internal static partial class ConnectionString
         {
             return ConfigurationOptions.Parse(text);
         }
-        catch (Exception unreadable) when (unreadable is ArgumentException or FormatException)
+        catch (Exception error) when (error is ArgumentException or FormatException)
         {
             return null;
         }
@@ -152,14 +152,14 @@ internal static partial class ConnectionString
 
     // Matches a host with a port, an IP address, or a Unix socket.
     private static bool IsServer(string part) =>
-        HostAndPort().IsMatch(part) || IPAddress.TryParse(part, out _) || part.StartsWith("!/", StringComparison.Ordinal);
+        HostAndPortPattern().IsMatch(part) || IPAddress.TryParse(part, out _) || part.StartsWith("!/", StringComparison.Ordinal);
 
     [GeneratedRegex(@"^[A-Za-z][A-Za-z0-9+.-]*://", RegexOptions.NonBacktracking)]
-    private static partial Regex Scheme();
+    private static partial Regex SchemePattern();
 
     [GeneratedRegex(@"^(?:[\w.-]+|\[[0-9A-Fa-f:.%]+\]):\d{1,5}$", RegexOptions.NonBacktracking)]
-    private static partial Regex HostAndPort();
+    private static partial Regex HostAndPortPattern();
 
     [GeneratedRegex(@"^[\w.-]+$", RegexOptions.NonBacktracking)]
-    private static partial Regex HostName();
+    private static partial Regex HostNamePattern();
 }

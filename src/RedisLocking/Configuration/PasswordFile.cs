@@ -4,7 +4,7 @@ namespace RedisLocking.Configuration;
 internal static class PasswordFile
 {
     // This limit is far above the length of access tokens, which have a few thousand characters.
-    private const int MostCharacters = 32 * 1024;
+    private const int MaxLength = 32 * 1024;
 
     /// <summary>Reads the file's only line. The path is opened on each call, because Kubernetes updates a file by replacing a link.</summary>
     /// <exception cref="FormatException">
@@ -16,7 +16,7 @@ internal static class PasswordFile
             throw new FormatException("it is empty; it must be the path of a file, or null.");
 
         var text = ReadText(path);
-        if (text.Length > MostCharacters)
+        if (text.Length > MaxLength)
             throw new FormatException($"the file '{path}' is too long for a password.");
         var password = text.TrimEnd('\r', '\n');
         if (string.IsNullOrWhiteSpace(password))
@@ -27,16 +27,16 @@ internal static class PasswordFile
     }
 
     /// <summary>Returns the message of the exception that <see cref="Read"/> would throw, or null if the file contains a password.</summary>
-    public static string? WhyUnusable(string path)
+    public static string? Validate(string path)
     {
         try
         {
             Read(path);
             return null;
         }
-        catch (FormatException unusable)
+        catch (FormatException error)
         {
-            return unusable.Message;
+            return error.Message;
         }
     }
 
@@ -46,7 +46,7 @@ internal static class PasswordFile
         {
             // The sharing flags let other processes write or replace the open file on Windows. The reader detects a byte order mark.
             using var reader = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
-            var text = new char[MostCharacters + 1];
+            var text = new char[MaxLength + 1];
             return new string(text, 0, reader.ReadBlock(text));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)

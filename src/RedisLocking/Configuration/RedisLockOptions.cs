@@ -94,7 +94,7 @@ public sealed class RedisLockOptions : IRedisOptions
         set
         {
             field = value;
-            IsBudgetChosen = true;
+            IsLocalPassBudgetSet = true;
         }
     } = TimeSpan.FromMilliseconds(2);
 
@@ -157,7 +157,7 @@ public sealed class RedisLockOptions : IRedisOptions
     internal TimeSpan ReplicaTimeout { get; set; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Gets or sets whether the application set <see cref="LocalPassBudget"/>, and so might rely on it as the length of a turn.</summary>
-    internal bool IsBudgetChosen { get; set; }
+    internal bool IsLocalPassBudgetSet { get; set; }
 
     /// <summary>Gets or sets the turn length that applies if neither <see cref="MaxTurn"/> nor <see cref="LocalPassBudget"/> is set.</summary>
     internal TimeSpan DefaultMaxTurn { get; set; }
@@ -168,7 +168,7 @@ public sealed class RedisLockOptions : IRedisOptions
         {
             if (LocalPassBudget == TimeSpan.Zero)
                 return TimeSpan.Zero;
-            return MaxTurn ?? (IsBudgetChosen ? TimeSpan.Zero : DefaultMaxTurn);
+            return MaxTurn ?? (IsLocalPassBudgetSet ? TimeSpan.Zero : DefaultMaxTurn);
         }
     }
 
@@ -183,9 +183,9 @@ public sealed class RedisLockOptions : IRedisOptions
 
     internal ClientCredentials Credentials => new(PasswordFile, ConfigureClient, ((IRedisOptions)this).FindReloadedLogin);
 
-    internal TimeSpan HoldOff => RestartHoldOff ?? TimeSpan.FromMinutes(1);
+    internal TimeSpan EffectiveHoldOff => RestartHoldOff ?? TimeSpan.FromMinutes(1);
 
-    internal bool HoldsOff => Quorum is { Count: > 0 } || RestartHoldOff is not null;
+    internal bool UsesHoldOff => Quorum is { Count: > 0 } || RestartHoldOff is not null;
 
     internal RedisLockOptions Clone() => (RedisLockOptions)MemberwiseClone();
 }

@@ -10,11 +10,11 @@ internal sealed class RedisLockOptionsValidator(string? name) : IValidateOptions
         if (!string.Equals(optionsName, name, StringComparison.Ordinal))
             return ValidateOptionsResult.Skip;
 
-        var broken = RedisLockOptionsRules.Broken(options);
-        if (broken.Count == 0)
+        var errors = RedisLockOptionsRules.FindErrors(options);
+        if (errors.Count == 0)
             return ValidateOptionsResult.Success;
 
         // The warnings won't be logged, and they often explain the error, as for a TTL of 30 that was read as 30 days.
-        return ValidateOptionsResult.Fail([.. broken.Select(rule => $"{nameof(RedisLockOptions)}.{rule}"), .. options.SettingWarnings]);
+        return ValidateOptionsResult.Fail([.. errors.Select(error => $"{nameof(RedisLockOptions)}.{error}"), .. options.SettingWarnings]);
     }
 }

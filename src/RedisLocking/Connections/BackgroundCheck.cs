@@ -10,7 +10,7 @@ internal sealed class BackgroundCheck(Func<CancellationToken, Task> check) : IAs
     private bool _isRequested;
 
     /// <summary>Returns a task that completes when no check is running or requested.</summary>
-    public Task IdleAsync() => Volatile.Read(ref _running) ?? Task.CompletedTask;
+    public Task WaitUntilIdleAsync() => Volatile.Read(ref _running) ?? Task.CompletedTask;
 
     public void Request()
     {
@@ -24,7 +24,7 @@ internal sealed class BackgroundCheck(Func<CancellationToken, Task> check) : IAs
     public async ValueTask DisposeAsync()
     {
         await _closing.CancelAsync().ConfigureAwait(false);
-        await IdleAsync().ConfigureAwait(false);
+        await WaitUntilIdleAsync().ConfigureAwait(false);
     }
 
     private async Task RunAsync()
@@ -38,11 +38,11 @@ internal sealed class BackgroundCheck(Func<CancellationToken, Task> check) : IAs
     {
         lock (_gate)
         {
-            var runs = _isRequested && !_closing.IsCancellationRequested;
+            var shouldRun = _isRequested && !_closing.IsCancellationRequested;
             _isRequested = false;
-            if (!runs)
+            if (!shouldRun)
                 _running = null;
-            return runs;
+            return shouldRun;
         }
     }
 }

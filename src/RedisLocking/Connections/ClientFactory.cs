@@ -12,7 +12,7 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
 
     private readonly Lock _gate = new();
     private Task<ConfigurationOptions>? _setup;
-    private TimeSpan _setupEnded;
+    private TimeSpan _setupCompletedAt;
     private volatile string? _failure;
     private volatile bool _needsResp3;
 
@@ -22,13 +22,13 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
     public bool CanCredentialsChange => credentials.CanChange;
 
     /// <summary>Gets the reason why the last client couldn't be configured or authenticated, or null if it had no such problem.</summary>
-    public string? Trouble => _failure ?? (Volatile.Read(ref _setup) is { IsCompleted: false } ? $"{credentials.Source} has not completed yet" : null);
+    public string? FailureReason => _failure ?? (Volatile.Read(ref _setup) is { IsCompleted: false } ? $"{credentials.Source} has not completed yet" : null);
 
     /// <summary>Creates a factory that uses the same credentials with different options.</summary>
-    public ClientFactory For(ConfigurationOptions variant) => new(variant, credentials, clock) { _needsResp3 = _needsResp3 };
+    public ClientFactory WithOptions(ConfigurationOptions variant) => new(variant, credentials, clock) { _needsResp3 = _needsResp3 };
 
-    /// <summary>Clears <see cref="Trouble"/>. Called when an existing client has reconnected.</summary>
-    public void ForgetTrouble() => _failure = null;
+    /// <summary>Clears <see cref="FailureReason"/>. Called when an existing client has reconnected.</summary>
+    public void ClearFailure() => _failure = null;
 
     /// <summary>Creates a client and waits for its first connection attempts. If they fail, the returned client continues to retry.</summary>
     /// <param name="attempts">The number of attempts to wait for, or null to use the number in the options.</param>
@@ -52,24 +52,24 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
             client = await ConnectAsync(current, attempts).ConfigureAwait(false);
         }
 
-        _failure = await RefusedLogin.ExplainAsync(client, credentials, current.Password).ConfigureAwait(false);
+        _failure = await LoginFailure.ExplainAsync(client, credentials, current.Password).ConfigureAwait(false);
         return client;
     }
 
     private Task<ConnectionMultiplexer> ConnectAsync(ConfigurationOptions current, int? attempts)
     {
-        var own = current.Clone();
-        own.ConnectRetry = attempts ?? own.ConnectRetry;
+        var copy = current.Clone();
+        copy.ConnectRetry = attempts ?? copy.ConnectRetry;
         if (_needsResp3)
-            own.Protocol = RedisProtocol.Resp3;
-        return ConnectionMultiplexer.ConnectAsync(own);
+            copy.Protocol = RedisProtocol.Resp3;
+        return ConnectionMultiplexer.ConnectAsync(copy);
     }
 
     private Task<ConfigurationOptions> SetUpAsync()
     {
         lock (_gate)
         {
-            if (_setup is null || (_setup.IsCompleted && clock.Now - _setupEnded >= ReuseTime))
+            if (_setup is null || (_setup.IsCompleted && clock.Now - _setupCompletedAt >= ReuseTime))
                 _setup = SetUpOnceAsync();
             return _setup;
         }
@@ -88,7 +88,7 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
         }
         finally
         {
-            _setupEnded = clock.Now;
+            _setupCompletedAt = clock.Now;
         }
     }
 }

@@ -14,8 +14,8 @@ internal static class ClientSetup
     public static async Task<ConfigurationOptions> RunAsync(ConfigurationOptions options, ClientCredentials credentials, MonotonicClock clock)
     {
         var timeout = TimeSpan.FromMilliseconds(options.ConnectTimeout);
-        using var late = new CancellationTokenSource(timeout, clock.Provider);
-        var token = late.Token;
+        using var timeoutSource = new CancellationTokenSource(timeout, clock.Provider);
+        var token = timeoutSource.Token;
 
         // Use another thread, so that the timeout also applies to a callback that blocks.
         var applying = Task.Run(() => ApplyAsync(options, credentials, token), CancellationToken.None);
@@ -56,7 +56,7 @@ internal static class ClientSetup
             && options.DefaultDatabase == original.DefaultDatabase;
         if (!hasSameTarget)
             throw new ClientSetupException($"{Callback} changed EndPoints, ServiceName or DefaultDatabase, which only the connection string may set");
-        return ConnectionText.WithRequired(options);
+        return ClientOptions.ApplyRequiredSettings(options);
     }
 
     private static string ReadPassword(string path)
@@ -65,9 +65,9 @@ internal static class ClientSetup
         {
             return PasswordFile.Read(path);
         }
-        catch (FormatException unusable)
+        catch (FormatException error)
         {
-            throw new ClientSetupException($"{nameof(ClientCredentials.PasswordFile)} cannot be used: {unusable.Message.TrimEnd('.')}", unusable);
+            throw new ClientSetupException($"{nameof(ClientCredentials.PasswordFile)} cannot be used: {error.Message.TrimEnd('.')}", error);
         }
     }
 }

@@ -16,11 +16,11 @@ namespace RedisLocking.Connections;
 /// </remarks>
 internal sealed class ClientThreads : Tunnel
 {
-    private const string Switch = "DedicatedThreads";
+    private const string FeatureFlag = "DedicatedThreads";
 
     private static readonly Lock Gate = new();
     private static int _connecting;
-    private static bool _wasOn;
+    private static bool _wasEnabled;
 
     public override ValueTask<Stream?> BeforeAuthenticateAsync(
         EndPoint endpoint, ConnectionType connectionType, Socket? socket, CancellationToken cancellationToken)
@@ -28,27 +28,27 @@ internal sealed class ClientThreads : Tunnel
         // Renewals don't depend on pub/sub messages, which use a separate connection.
         if (socket is null || connectionType != ConnectionType.Interactive)
             return default;
-        TurnOn();
-        return new(new ThreadedStream(socket, TurnBack));
+        EnableFlag();
+        return new(new ThreadedStream(socket, RestoreFlag));
     }
 
-    private static void TurnOn()
+    private static void EnableFlag()
     {
         lock (Gate)
         {
             if (_connecting++ > 0)
                 return;
-            _wasOn = ConnectionMultiplexer.GetFeatureFlag(Switch);
-            ConnectionMultiplexer.SetFeatureFlag(Switch, enabled: true);
+            _wasEnabled = ConnectionMultiplexer.GetFeatureFlag(FeatureFlag);
+            ConnectionMultiplexer.SetFeatureFlag(FeatureFlag, enabled: true);
         }
     }
 
-    private static void TurnBack()
+    private static void RestoreFlag()
     {
         lock (Gate)
         {
             if (--_connecting == 0)
-                ConnectionMultiplexer.SetFeatureFlag(Switch, _wasOn);
+                ConnectionMultiplexer.SetFeatureFlag(FeatureFlag, _wasEnabled);
         }
     }
 }

@@ -5,16 +5,16 @@ namespace RedisLocking.Connections;
 /// <summary>Reads the state that a client has cached about its servers, without sending any commands.</summary>
 internal static class ClientView
 {
-    public static IEnumerable<IServer> Primaries(IConnectionMultiplexer client) =>
+    public static IEnumerable<IServer> GetPrimaries(IConnectionMultiplexer client) =>
         client.GetServers().Where(static server => server is { IsConnected: true, IsReplica: false });
 
     /// <summary>Determines whether the client has recognized a Cluster. A false result doesn't prove that the server isn't part of one.</summary>
-    public static bool KnowsCluster(IConnectionMultiplexer client) =>
+    public static bool RecognizesCluster(IConnectionMultiplexer client) =>
         client.GetServers().Any(static server => server is { IsConnected: true, ServerType: ServerType.Cluster });
 
     /// <summary>Determines whether the client is connected, but not to any primary.</summary>
     public static bool HasOnlyReplicas(IConnectionMultiplexer client) =>
-        client.GetServers().Any(static server => server is { IsConnected: true, IsReplica: true }) && !Primaries(client).Any();
+        client.GetServers().Any(static server => server is { IsConnected: true, IsReplica: true }) && !GetPrimaries(client).Any();
 
     /// <summary>
     /// Determines whether a server has listed its Cluster nodes, but the client treats it as a standalone server and therefore ignores hash slots.
@@ -25,13 +25,13 @@ internal static class ClientView
             server is { IsConnected: true, ServerType: ServerType.Standalone, ClusterConfiguration: not null, Protocol: RedisProtocol.Resp2 });
 
     /// <summary>Formats the configured servers for use in messages.</summary>
-    public static string NameOf(IConnectionMultiplexer client) => string.Join(", ", client.GetEndPoints(configuredOnly: true).Select(EndPointText.Of));
+    public static string FormatEndPoints(IConnectionMultiplexer client) => string.Join(", ", client.GetEndPoints(configuredOnly: true).Select(EndPointText.Format));
 
     /// <summary>Returns the reason why a connected client can't run scripts, with advice, or null if its cached state shows no problem.</summary>
-    public static string? Diagnose(IConnectionMultiplexer client, bool isOurs) => isOurs switch
+    public static string? Diagnose(IConnectionMultiplexer client, bool isLibraryManaged) => isLibraryManaged switch
     {
         true when HasOnlyReplicas(client) =>
-            $"only a replica responds at {NameOf(client)}, and it rejects writes: unless a failover is in progress, "
+            $"only a replica responds at {FormatEndPoints(client)}, and it rejects writes: unless a failover is in progress, "
             + "connect to the primary, or to the Sentinels with serviceName=…",
         false when HasOnlyReplicas(client) =>
             "the application's Redis client reaches only a replica, which rejects writes. After a failover behind one DNS name it stays there: "

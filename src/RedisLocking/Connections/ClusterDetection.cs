@@ -6,8 +6,8 @@ namespace RedisLocking.Connections;
 /// </summary>
 internal sealed class ClusterDetection
 {
-    private volatile Mode _known;
-    private volatile bool _asksAgain;
+    private volatile Mode _mode;
+    private volatile bool _isRefreshRequested;
 
     private enum Mode
     {
@@ -21,20 +21,20 @@ internal sealed class ClusterDetection
     public Action? OnGainedSlots { get; set; }
 
     /// <summary>Gets whether the detection has completed at least once.</summary>
-    public bool IsKnown => _known is not Mode.Unknown;
+    public bool IsKnown => _mode is not Mode.Unknown;
 
     /// <summary>Gets whether the server is known not to be a Cluster. This is false until the detection completes.</summary>
-    public bool IsKnownToBeNoCluster => _known is Mode.No;
+    public bool IsKnownToBeStandalone => _mode is Mode.No;
 
-    public bool IsKnownToBeCluster => _known is Mode.Yes or Mode.ByTag;
+    public bool IsKnownToBeCluster => _mode is Mode.Yes or Mode.ByTag;
 
     /// <summary>Gets whether the server uses its own hash function, so that only keys with equal hash tags are guaranteed to be together.</summary>
-    public bool NeedsEqualTags => _known is Mode.ByTag;
+    public bool NeedsEqualTags => _mode is Mode.ByTag;
 
-    /// <summary>Gets whether <see cref="AskAgain"/> was called since the last detection started.</summary>
-    public bool HasQuestion => _asksAgain;
+    /// <summary>Gets whether <see cref="RequestRefresh"/> was called since the last detection started.</summary>
+    public bool IsRefreshRequested => _isRefreshRequested;
 
-    public void Learn(bool isCluster, bool needsEqualTags = false)
+    public void SetResult(bool isCluster, bool needsEqualTags = false)
     {
         var mode = (isCluster, needsEqualTags) switch
         {
@@ -42,14 +42,14 @@ internal sealed class ClusterDetection
             (true, true) => Mode.ByTag,
             (true, false) => Mode.Yes,
         };
-        var previous = Interlocked.Exchange(ref _known, mode);
+        var previous = Interlocked.Exchange(ref _mode, mode);
         if (previous is Mode.No && isCluster)
             OnGainedSlots?.Invoke();
     }
 
     /// <summary>Requests a new detection, because the client might be connected to a different server now.</summary>
-    public void AskAgain() => _asksAgain = true;
+    public void RequestRefresh() => _isRefreshRequested = true;
 
     /// <summary>Clears the request, and returns whether the caller must run a new detection. The previous result applies until it completes.</summary>
-    public bool TakeQuestion() => Interlocked.Exchange(ref _asksAgain, false);
+    public bool TakeRefreshRequest() => Interlocked.Exchange(ref _isRefreshRequested, false);
 }

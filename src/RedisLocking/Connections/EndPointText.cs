@@ -5,7 +5,7 @@ namespace RedisLocking.Connections;
 /// <summary>Formats an endpoint as <c>host:port</c> for use in messages.</summary>
 internal static class EndPointText
 {
-    public static string Of(EndPoint? endPoint) => endPoint switch
+    public static string Format(EndPoint? endPoint) => endPoint switch
     {
         DnsEndPoint named => $"{named.Host}:{named.Port}",
         null => "?",

@@ -12,26 +12,26 @@ namespace RedisLocking.Connections;
 /// </summary>
 internal sealed class EvictionCheck : IAsyncDisposable
 {
-    private const string InScript = "return redis.call('INFO', 'memory')";
+    private const string InfoScript = "return redis.call('INFO', 'memory')";
 
     // Health checks should detect a changed setting, but can run every second, so a result is cached for this long.
-    private static readonly TimeSpan LongestAge = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CacheDuration = TimeSpan.FromSeconds(30);
 
     private readonly HashSet<(string Server, string Policy)> _logged = [];
     private readonly BackgroundCheck _check;
-    private readonly string _victims;
+    private readonly string _evictedData;
     private readonly MonotonicClock _clock;
     private readonly ILogger _logger;
     private volatile IConnectionMultiplexer? _opened;
     private volatile Reading? _last;
 
     /// <summary>Initializes a new instance of the <see cref="EvictionCheck"/> class.</summary>
-    /// <param name="victims">The part of the warning that describes the data that the server would evict, and the consequence.</param>
+    /// <param name="evictedData">The part of the warning that describes the data that the server would evict, and the consequence.</param>
     /// <param name="clock">The clock.</param>
     /// <param name="logger">The logger.</param>
-    public EvictionCheck(string victims, MonotonicClock clock, ILogger logger)
+    public EvictionCheck(string evictedData, MonotonicClock clock, ILogger logger)
     {
-        _victims = victims;
+        _evictedData = evictedData;
         _clock = clock;
         _logger = logger;
         _check = new BackgroundCheck(ReadAsync);
@@ -48,10 +48,10 @@ internal sealed class EvictionCheck : IAsyncDisposable
     /// <summary>Returns the warning, or null if there is none. Queries the servers again if the cached result has expired.</summary>
     public async Task<string?> GetWarningAsync(CancellationToken cancellationToken)
     {
-        if (_last is { } last && _clock.Now - last.At < LongestAge)
+        if (_last is { } last && _clock.Now - last.At < CacheDuration)
             return last.Warning;
         _check.Request();
-        await _check.IdleAsync().WaitAsync(ServerQuestion.AnswerTimeout, _clock.Provider, cancellationToken)
+        await _check.WaitUntilIdleAsync().WaitAsync(ServerQuery.ReplyTimeout, _clock.Provider, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return _last?.Warning;
     }
@@ -62,9 +62,9 @@ internal sealed class EvictionCheck : IAsyncDisposable
     {
         if (_opened is not { } client)
             return;
-        var answers = await Task.WhenAll(ClientView.Primaries(client).Select(server => ReadAsync(server, closing))).ConfigureAwait(false);
-        var evicting = answers.Where(one => CanEvict(one.Info)).Select(one => (one.Server, Policy: PolicyOf(one.Info)!)).Order().ToList();
-        if (answers.Length > 0)
+        var replies = await Task.WhenAll(ClientView.GetPrimaries(client).Select(server => ReadAsync(server, closing))).ConfigureAwait(false);
+        var evicting = replies.Where(entry => CanEvict(entry.Info)).Select(entry => (entry.Server, Policy: GetPolicy(entry.Info)!)).Order().ToList();
+        if (replies.Length > 0)
             _last = new Reading(evicting.Count == 0 ? null : Describe(evicting), _clock.Now);
 
         using var critical = TimeCritical.Enter();
@@ -77,22 +77,22 @@ internal sealed class EvictionCheck : IAsyncDisposable
     {
         // Use no timeout, because the warning would be lost if the process is busy during startup.
         var timeout = Timeout.InfiniteTimeSpan;
-        var (info, failure) = await ServerQuestion.AskAsync(() => server.InfoRawAsync("memory"), timeout, _clock, closing).ConfigureAwait(false);
+        var (info, failure) = await ServerQuery.SendAsync(() => server.InfoRawAsync("memory"), timeout, _clock, closing).ConfigureAwait(false);
 
         // An application-managed client of version 3.x sends INFO only with AllowAdmin, which few applications set.
         if (failure is RedisCommandException)
         {
-            var (reply, _) = await ServerQuestion.AskAsync(() => server.ExecuteAsync("EVAL", InScript, 0), timeout, _clock, closing).ConfigureAwait(false);
+            var (reply, _) = await ServerQuery.SendAsync(() => server.ExecuteAsync("EVAL", InfoScript, 0), timeout, _clock, closing).ConfigureAwait(false);
             info = reply?.ToString();
         }
 
-        return (EndPointText.Of(server.EndPoint), info);
+        return (EndPointText.Format(server.EndPoint), info);
     }
 
     // Some hosted services have a memory limit but don't report it, so only an explicit 0 means that there is no limit.
-    private static bool CanEvict(string? info) => PolicyOf(info) is not (null or "" or "noeviction") && ServerQuestion.Field(info, "maxmemory") != "0";
+    private static bool CanEvict(string? info) => GetPolicy(info) is not (null or "" or "noeviction") && ServerQuery.GetField(info, "maxmemory") != "0";
 
-    private static string? PolicyOf(string? info) => ServerQuestion.Field(info, "maxmemory_policy");
+    private static string? GetPolicy(string? info) => ServerQuery.GetField(info, "maxmemory_policy");
 
     private string Describe(List<(string Server, string Policy)> evicting)
     {
@@ -100,7 +100,7 @@ internal sealed class EvictionCheck : IAsyncDisposable
             .GroupBy(entry => entry.Policy, entry => entry.Server, StringComparer.Ordinal)
             .Select(servers => $"{servers.Key} at {string.Join(", ", servers)}");
         return $"Redis has the maxmemory-policy {string.Join(" and ", policies)}. "
-            + $"When its memory is full, it can evict {_victims}. Set maxmemory-policy to noeviction.";
+            + $"When its memory is full, it can evict {_evictedData}. Set maxmemory-policy to noeviction.";
     }
 
     private sealed record Reading(string? Warning, TimeSpan At);

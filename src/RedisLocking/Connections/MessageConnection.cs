@@ -18,12 +18,12 @@ internal static class MessageConnection
     /// <param name="credentials">The credentials for a second connection.</param>
     /// <param name="clock">The clock.</param>
     /// <param name="logger">The logger.</param>
-    public static RedisConnection Beside(
+    public static RedisConnection GetOrCreate(
         RedisConnection connection, IConnectionMultiplexer? client, ClientCredentials credentials, MonotonicClock clock, ILogger logger)
     {
-        if (client is null || SettingsWithoutPrefix(client, logger) is not { } settings)
+        if (client is null || FindSettingsWithoutPrefix(client, logger) is not { } settings)
             return connection;
-        var messages = RedisConnection.To(settings, clock, logger, credentials);
+        var messages = RedisConnection.Create(settings, clock, logger, credentials);
         connection.WhenOpened(opened => _ = OpenAsync(messages));
         return messages;
     }
@@ -41,7 +41,7 @@ internal static class MessageConnection
     }
 
     /// <summary>Returns the client's connection string without its channel prefix, or null if it has no prefix or its settings are unknown.</summary>
-    private static string? SettingsWithoutPrefix(IConnectionMultiplexer client, ILogger logger)
+    private static string? FindSettingsWithoutPrefix(IConnectionMultiplexer client, ILogger logger)
     {
         if (string.IsNullOrEmpty(client.Configuration))
             return null;

@@ -10,7 +10,7 @@ namespace RedisLocking.Connections;
 /// <summary>
 /// Connects only to the server that the Sentinels report as the primary. A previous primary that comes back accepts writes until it's reconfigured,
 /// and those writes are lost. A newly reported server is connected immediately, and is used as soon as it confirms that it's a primary. A client
-/// of the same primary that is stuck or can't authenticate is replaced in the same way (compare <see cref="ClientWatch"/>).
+/// of the same primary that is stuck or can't authenticate is replaced in the same way (compare <see cref="ClientMonitor"/>).
 /// </summary>
 internal sealed class PrimaryFollower : IAsyncDisposable
 {
@@ -21,7 +21,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
     // The timeout of the first role query, which includes connecting.
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstReplyTimeout = TimeSpan.FromSeconds(1);
 
     // The previous client stays open for this long, for callers that obtained it just before it was replaced.
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
@@ -31,27 +31,27 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     private readonly ClientFactory _factory;
     private readonly MonotonicClock _clock;
     private readonly ILogger _logger;
-    private TaskCompletionSource _lookAgain = NewSignal();
+    private TaskCompletionSource _checkRequested = NewSignal();
     private Task _opening = Task.CompletedTask;
     private Task _following = Task.CompletedTask;
-    private Task _leaving = Task.CompletedTask;
-    private Peer? _primary;
-    private Peer? _next;
-    private TimeSpan? _silentSince;
+    private Task _closingPrevious = Task.CompletedTask;
+    private PrimaryCandidate? _primary;
+    private PrimaryCandidate? _next;
+    private TimeSpan? _unresponsiveSince;
 
     public PrimaryFollower(ClientFactory factory, MonotonicClock clock, ILogger logger)
     {
         _factory = factory;
         _clock = clock;
         _logger = logger;
-        _sentinels = new SentinelGroup(factory, LookAgain, clock);
+        _sentinels = new SentinelGroup(factory, RequestCheck, clock);
     }
 
     /// <summary>Gets or sets the callback that receives the client of the next primary. It returns false if the connection was closed.</summary>
     public Func<IConnectionMultiplexer, bool> OnMoved { get; set; } = static _ => false;
 
     /// <summary>Gets the reason why a new client for the primary or a Sentinel couldn't be configured or authenticated, or null.</summary>
-    public string? Trouble => _next?.Factory.Trouble ?? _sentinels.Trouble;
+    public string? FailureReason => _next?.Factory.FailureReason ?? _sentinels.FailureReason;
 
     /// <summary>Connects to the primary, and tracks it from then on. Calls must not overlap, and must stop after the first success.</summary>
     /// <exception cref="NoPrimaryException">The Sentinels report no primary, or it's unreachable.</exception>
@@ -63,14 +63,14 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     }
 
     /// <summary>Reports a problem with the primary or with a call to it.</summary>
-    public void LookAgain() => Volatile.Read(ref _lookAgain).TrySetResult();
+    public void RequestCheck() => Volatile.Read(ref _checkRequested).TrySetResult();
 
     public async ValueTask DisposeAsync()
     {
         await _closing.CancelAsync().ConfigureAwait(false);
         await _opening.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _following.ConfigureAwait(false);
-        await _leaving.ConfigureAwait(false);
+        await _closingPrevious.ConfigureAwait(false);
         if (_next is { } next)
             await next.DisposeAsync().ConfigureAwait(false);
         await _sentinels.DisposeAsync().ConfigureAwait(false);
@@ -80,13 +80,13 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     private async Task<IConnectionMultiplexer> OpenOnceAsync()
     {
         ObjectDisposedException.ThrowIf(_closing.IsCancellationRequested, typeof(ILockProvider));
-        var answer = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
-        var named = await NextAsync(answer.Primary).ConfigureAwait(false);
-        if (!await SaysPrimaryAsync(named, AnswerTimeout).ConfigureAwait(false))
+        var reply = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
+        var candidate = await GetCandidateAsync(reply.Primary).ConfigureAwait(false);
+        if (!await ConfirmsPrimaryAsync(candidate, FirstReplyTimeout).ConfigureAwait(false))
         {
-            var why = named.Refusal is { } refusal ? $": {refusal}" : "";
+            var detail = candidate.RejectionReason is { } rejection ? $": {rejection}" : "";
             throw new NoPrimaryException(
-                $"{EndPointText.Of(answer.Primary)}, which the Sentinels report as the primary of '{_sentinels.Service}', does not respond as a primary{why}");
+                $"{EndPointText.Format(reply.Primary)}, which the Sentinels report as the primary of '{_sentinels.Service}', does not respond as a primary{detail}");
         }
 
         _primary = _next;
@@ -99,40 +99,40 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     {
         while (!_closing.IsCancellationRequested)
         {
-            Volatile.Write(ref _lookAgain, NewSignal());
-            var settled = await LookAsync().ConfigureAwait(false);
+            Volatile.Write(ref _checkRequested, NewSignal());
+            var isHealthy = await CheckAsync().ConfigureAwait(false);
             await PauseAsync(RetryInterval).ConfigureAwait(false);
-            if (settled)
-                await Task.WhenAny(_lookAgain.Task, PauseAsync(PollInterval)).ConfigureAwait(false);
+            if (isHealthy)
+                await Task.WhenAny(_checkRequested.Task, PauseAsync(PollInterval)).ConfigureAwait(false);
         }
     }
 
     /// <summary>Checks the primary once. Returns true if there is no problem.</summary>
-    private async Task<bool> LookAsync()
+    private async Task<bool> CheckAsync()
     {
         try
         {
-            var answer = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
-            if (answer.Primary.Equals(_primary!.EndPoint))
+            var reply = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
+            if (reply.Primary.Equals(_primary!.EndPoint))
             {
-                if (await SaysPrimaryAsync(_primary, RetryInterval).ConfigureAwait(false))
+                if (await ConfirmsPrimaryAsync(_primary, RetryInterval).ConfigureAwait(false))
                 {
-                    _silentSince = null;
+                    _unresponsiveSince = null;
                     await DropNextAsync().ConfigureAwait(false);
-                    return !answer.Changing;
+                    return !reply.IsChanging;
                 }
 
                 // The client gets some time to recover. After that, it might be stuck, so a new client is tried concurrently.
-                _silentSince ??= _clock.Now;
-                if (_clock.Now - _silentSince < ServerQuestion.AnswerTimeout)
+                _unresponsiveSince ??= _clock.Now;
+                if (_clock.Now - _unresponsiveSince < ServerQuery.ReplyTimeout)
                     return false;
             }
 
-            var next = await NextAsync(answer.Primary).ConfigureAwait(false);
-            if (!await SaysPrimaryAsync(next, RetryInterval).ConfigureAwait(false))
+            var next = await GetCandidateAsync(reply.Primary).ConfigureAwait(false);
+            if (!await ConfirmsPrimaryAsync(next, RetryInterval).ConfigureAwait(false))
                 return false;
             Move(next);
-            return !answer.Changing;
+            return !reply.IsChanging;
         }
         catch (NoPrimaryException)
         {
@@ -141,36 +141,36 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         }
     }
 
-    private void Move(Peer next)
+    private void Move(PrimaryCandidate next)
     {
         using var critical = TimeCritical.Enter();
-        var former = _primary!;
+        var previous = _primary!;
         if (!OnMoved(next.Multiplexer))
             return;
         _primary = next;
         _next = null;
-        _silentSince = null;
-        if (next.EndPoint.Equals(former.EndPoint))
-            _logger.ClientReplaced(EndPointText.Of(next.EndPoint));
+        _unresponsiveSince = null;
+        if (next.EndPoint.Equals(previous.EndPoint))
+            _logger.ClientReplaced(EndPointText.Format(next.EndPoint));
         else if (_logger.IsEnabled(LogLevel.Information))
-            _logger.PrimaryMoved(_sentinels.Service, EndPointText.Of(former.EndPoint), EndPointText.Of(next.EndPoint));
-        _leaving = Task.WhenAll(_leaving, LeaveAsync(former));
+            _logger.PrimaryMoved(_sentinels.Service, EndPointText.Format(previous.EndPoint), EndPointText.Format(next.EndPoint));
+        _closingPrevious = Task.WhenAll(_closingPrevious, ClosePreviousAsync(previous));
     }
 
-    private async Task LeaveAsync(Peer former)
+    private async Task ClosePreviousAsync(PrimaryCandidate previous)
     {
         await PauseAsync(DrainTimeout).ConfigureAwait(false);
-        await former.DisposeAsync().ConfigureAwait(false);
+        await previous.DisposeAsync().ConfigureAwait(false);
     }
 
     // A disconnected client is replaced, because it would wait before it reconnects.
-    private async ValueTask<Peer> NextAsync(EndPoint endPoint)
+    private async ValueTask<PrimaryCandidate> GetCandidateAsync(EndPoint endPoint)
     {
         var same = endPoint.Equals(_next?.EndPoint) ? _next : null;
-        if (same is { IsCutOff: false })
+        if (same is { IsDisconnected: false })
             return same;
         var dropped = _next;
-        var next = new Peer(same?.Factory ?? _factory.For(ConnectionText.OfPrimary(_factory.Options, endPoint)));
+        var next = new PrimaryCandidate(same?.Factory ?? _factory.WithOptions(ClientOptions.ForPrimary(_factory.Options, endPoint)));
         _next = next;
         if (dropped is not null)
             await dropped.DisposeAsync().ConfigureAwait(false);
@@ -185,11 +185,11 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         await dropped.DisposeAsync().ConfigureAwait(false);
     }
 
-    private async Task<bool> SaysPrimaryAsync(Peer peer, TimeSpan patience)
+    private async Task<bool> ConfirmsPrimaryAsync(PrimaryCandidate candidate, TimeSpan timeout)
     {
         try
         {
-            return await peer.IsPrimaryAsync().WaitAsync(patience, _clock.Provider).ConfigureAwait(false);
+            return await candidate.IsPrimaryAsync().WaitAsync(timeout, _clock.Provider).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

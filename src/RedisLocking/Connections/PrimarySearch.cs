@@ -15,7 +15,7 @@ internal sealed class PrimarySearch(MonotonicClock clock)
     private TimeSpan _notBefore;
 
     /// <summary>Starts a search, unless one is running or started very recently. Called for every call that finds no primary.</summary>
-    public void Begin(IConnectionMultiplexer multiplexer)
+    public void Start(IConnectionMultiplexer multiplexer)
     {
         if (Interlocked.Exchange(ref _searching, 1) == 0)
             _ = SearchAsync(multiplexer);

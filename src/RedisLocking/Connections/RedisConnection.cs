@@ -17,7 +17,7 @@ namespace RedisLocking.Connections;
 /// <para>These invariants apply:</para>
 /// <list type="bullet">
 /// <item>An application-managed client is never replaced or closed.</item>
-/// <item>A library-managed client can be replaced at any time by <see cref="ClientWatch"/> or, with Sentinels, by <see cref="PrimaryFollower"/>.
+/// <item>A library-managed client can be replaced at any time by <see cref="ClientMonitor"/> or, with Sentinels, by <see cref="PrimaryFollower"/>.
 /// Callers must therefore not cache the result of <see cref="OpenAsync"/>.</item>
 /// <item>The state is assigned only under <c>_gate</c>, but connecting and the callbacks run outside it.</item>
 /// <item>Callbacks must be registered before the first call, because their lists aren't synchronized.</item>
@@ -31,29 +31,29 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     private readonly ConnectionLog _log;
     private readonly Func<Task<IConnectionMultiplexer>> _open;
     private readonly Func<int> _database;
-    private readonly List<Action<IConnectionMultiplexer>> _whenOpened = [];
-    private readonly List<Action> _whenRestored = [];
-    private readonly List<Action> _whenChanged = [];
+    private readonly List<Action<IConnectionMultiplexer>> _openedCallbacks = [];
+    private readonly List<Action> _restoredCallbacks = [];
+    private readonly List<Action> _changedCallbacks = [];
     private readonly PrimarySearch _search;
-    private readonly bool _ours;
+    private readonly bool _ownsClient;
     private Task<IConnectionMultiplexer>? _opening;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _hasFailed;
     private volatile bool _disposed;
 
-    private RedisConnection(Func<Task<IConnectionMultiplexer>> open, Func<int> database, bool ours, MonotonicClock clock, ILogger logger)
+    private RedisConnection(Func<Task<IConnectionMultiplexer>> open, Func<int> database, bool ownsClient, MonotonicClock clock, ILogger logger)
     {
         _open = open;
         _database = database;
-        _ours = ours;
+        _ownsClient = ownsClient;
         _search = new PrimarySearch(clock);
         _clock = clock;
         _logger = logger;
         _log = new ConnectionLog(logger);
     }
 
-    public static RedisConnection Of(IConnectionMultiplexer multiplexer, MonotonicClock clock, ILogger logger) =>
-        new(() => Task.FromResult(multiplexer), () => multiplexer.GetDatabase().Database, ours: false, clock, logger);
+    public static RedisConnection FromClient(IConnectionMultiplexer multiplexer, MonotonicClock clock, ILogger logger) =>
+        new(() => Task.FromResult(multiplexer), () => multiplexer.GetDatabase().Database, ownsClient: false, clock, logger);
 
     /// <summary>Returns the client, which might still be connecting. The attempt continues even if the caller stops waiting.</summary>
     public Task<IConnectionMultiplexer> OpenAsync()
@@ -85,49 +85,49 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     public Task NextChangeAsync() => Volatile.Read(ref _changed).Task;
 
     /// <summary>Starts a search for the primary, unless one is running. Called when a call found no primary.</summary>
-    public void LookForPrimary()
+    public void SearchForPrimary()
     {
-        OnUnanswered();
+        OnNoReply();
         if (Follower is null && Current is { } multiplexer)
-            _search.Begin(multiplexer);
+            _search.Start(multiplexer);
     }
 
     /// <summary>Checks whether the client is stuck. Called when a call received no reply.</summary>
-    public void OnUnanswered()
+    public void OnNoReply()
     {
-        Follower?.LookAgain();
-        Watch?.Suspect();
-        Spare?.OnUnanswered();
+        Follower?.RequestCheck();
+        HealthMonitor?.Suspect();
+        Spare?.OnNoReply();
     }
 
     public ClusterDetection Cluster { get; } = new();
 
     /// <summary>Registers a callback that runs when a client is opened or replaced.</summary>
-    public void WhenOpened(Action<IConnectionMultiplexer> act) => _whenOpened.Add(act);
+    public void WhenOpened(Action<IConnectionMultiplexer> callback) => _openedCallbacks.Add(callback);
 
     /// <summary>Registers a callback that runs when a connection is restored or the primary changes. The server might then be a different one.</summary>
-    public void WhenRestored(Action act) => _whenRestored.Add(act);
+    public void WhenRestored(Action callback) => _restoredCallbacks.Add(callback);
 
     /// <summary>Registers a callback that runs when a connection is opened, restored, reconfigured or lost.</summary>
-    public void WhenChanged(Action act) => _whenChanged.Add(act);
+    public void WhenChanged(Action callback) => _changedCallbacks.Add(callback);
 
     /// <summary>Enables a warning for primaries that might evict keys. Call this method before the first call to Redis.</summary>
-    /// <param name="victims">The part of the warning that describes the data that the server would evict, and the consequence.</param>
-    public void WarnOfEviction(string victims)
+    /// <param name="evictedData">The part of the warning that describes the data that the server would evict, and the consequence.</param>
+    public void EnableEvictionWarning(string evictedData)
     {
-        Eviction = new EvictionCheck(victims, _clock, _logger);
+        Eviction = new EvictionCheck(evictedData, _clock, _logger);
         WhenOpened(Eviction.OnOpened);
         WhenRestored(Eviction.OnRestored);
     }
 
-    /// <summary>Gets the eviction check, or null if <see cref="WarnOfEviction"/> wasn't called.</summary>
+    /// <summary>Gets the eviction check, or null if <see cref="EnableEvictionWarning"/> wasn't called.</summary>
     public EvictionCheck? Eviction { get; private set; }
 
     /// <summary>Gets the logical database for commands. Pub/sub messages reach the clients of all databases.</summary>
     public int Database => _database();
 
     /// <summary>Gets whether the client is library-managed, in which case it's closed together with this object.</summary>
-    public bool IsOurs => _ours;
+    public bool OwnsClient => _ownsClient;
 
     public void Dispose()
     {
@@ -155,34 +155,34 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
         bool closed;
         lock (_gate)
             closed = _disposed;
-        if (closed && _ours)
+        if (closed && _ownsClient)
             await multiplexer.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
         ObjectDisposedException.ThrowIf(closed, typeof(ILockProvider));
-        foreach (var act in _whenOpened)
-            act(multiplexer);
+        foreach (var callback in _openedCallbacks)
+            callback(multiplexer);
         return multiplexer;
     }
 
     /// <summary>Switches to another client, for the same or a different primary. Returns false if this object is disposed.</summary>
     private bool MoveTo(IConnectionMultiplexer multiplexer)
     {
-        IConnectionMultiplexer? former;
+        IConnectionMultiplexer? previous;
         lock (_gate)
         {
             if (_disposed)
                 return false;
-            former = Current;
+            previous = Current;
             _opening = Task.FromResult(multiplexer);
         }
 
-        if (former is not null)
-            Unsubscribe(former);
+        if (previous is not null)
+            Unsubscribe(previous);
         Subscribe(multiplexer);
         _log.OnReplaced(multiplexer);
         SignalChange();
-        foreach (var act in _whenOpened)
-            act(multiplexer);
-        OnAnotherServer();
+        foreach (var callback in _openedCallbacks)
+            callback(multiplexer);
+        OnServerMayHaveChanged();
         return true;
     }
 
@@ -208,12 +208,12 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
         if (failed.ConnectionType == ConnectionType.Interactive)
         {
             _hasFailed = true;
-            Spare?.OnFirstInterrupted(isRestored: false);
+            Spare?.OnMainInterrupted(isRestored: false);
         }
 
         _log.OnFailed(failed);
         SignalChange();
-        OnUnanswered();
+        OnNoReply();
     }
 
     private void OnRestored(object? sender, ConnectionFailedEventArgs restored)
@@ -223,35 +223,35 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
         // The client also raises this event for the first connection.
         WasConnected = true;
         if (_hasFailed && restored.ConnectionType == ConnectionType.Interactive)
-            Spare?.OnFirstInterrupted(isRestored: true);
+            Spare?.OnMainInterrupted(isRestored: true);
         _log.OnRestored(restored);
         SignalChange();
-        OnAnotherServer();
+        OnServerMayHaveChanged();
     }
 
     private void OnReconfigured(object? sender, EndPointEventArgs changed)
     {
         SignalChange();
-        OnAnotherServer();
+        OnServerMayHaveChanged();
     }
 
-    private void OnAnotherServer()
+    private void OnServerMayHaveChanged()
     {
-        Cluster.AskAgain();
-        foreach (var act in _whenRestored)
-            act();
+        Cluster.RequestRefresh();
+        foreach (var callback in _restoredCallbacks)
+            callback();
     }
 
     private void SignalChange()
     {
         Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
-        foreach (var act in _whenChanged)
-            act();
+        foreach (var callback in _changedCallbacks)
+            callback();
     }
 
     private Task ClosePartsAsync()
     {
-        IAsyncDisposable?[] parts = [Follower, Watch, Spare, Eviction];
+        IAsyncDisposable?[] parts = [Follower, HealthMonitor, Spare, Eviction];
         return Task.WhenAll(parts.OfType<IAsyncDisposable>().Select(static part => part.DisposeAsync().AsTask()));
     }
 
@@ -268,6 +268,6 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
             return null;
 
         Unsubscribe(multiplexer);
-        return _ours ? multiplexer : null;
+        return _ownsClient ? multiplexer : null;
     }
 }

@@ -25,17 +25,17 @@ internal sealed class RoleCheck(Action onReplica, MonotonicClock clock)
 
         var previous = Interlocked.CompareExchange(ref _dueTicks, (now + Interval).Ticks, due);
         if (previous == due)
-            _ = AskAsync(client);
+            _ = QueryRolesAsync(client);
     }
 
-    private async Task AskAsync(IConnectionMultiplexer client)
+    private async Task QueryRolesAsync(IConnectionMultiplexer client)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
         // Cluster nodes need no check, because a replica in a Cluster also redirects reads.
-        foreach (var server in ClientView.Primaries(client).Where(static server => server.ServerType == ServerType.Standalone))
+        foreach (var server in ClientView.GetPrimaries(client).Where(static server => server.ServerType == ServerType.Standalone))
         {
-            if (!await ServerQuestion.IsPrimaryAsync(server, clock, CancellationToken.None).ConfigureAwait(false))
+            if (!await ServerQuery.IsPrimaryAsync(server, clock, CancellationToken.None).ConfigureAwait(false))
                 onReplica();
         }
     }

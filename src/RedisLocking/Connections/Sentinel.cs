@@ -8,12 +8,12 @@ namespace RedisLocking.Connections;
 /// <summary>Represents a Sentinel's reply about a service.</summary>
 /// <param name="Primary">The server that accepts writes, or soon will.</param>
 /// <param name="Epoch">A number that increases with every failover. If two Sentinels disagree, the one with the lower number is outdated.</param>
-/// <param name="Changing">Whether a failover is imminent or in progress, so that the primary will change soon.</param>
-/// <param name="Chosen">Whether this Sentinel is currently promoting the server. The other Sentinels don't report it yet.</param>
-internal readonly record struct SentinelAnswer(EndPoint Primary, long Epoch, bool Changing, bool Chosen)
+/// <param name="IsChanging">Whether a failover is imminent or in progress, so that the primary will change soon.</param>
+/// <param name="IsPromoting">Whether this Sentinel is currently promoting the server. The other Sentinels don't report it yet.</param>
+internal readonly record struct SentinelReply(EndPoint Primary, long Epoch, bool IsChanging, bool IsPromoting)
 {
     /// <summary>Determines whether this reply is more recent than the other one.</summary>
-    public bool KnowsMoreThan(SentinelAnswer other) => Epoch > other.Epoch || (Epoch == other.Epoch && Chosen && !other.Chosen);
+    public bool IsNewerThan(SentinelReply other) => Epoch > other.Epoch || (Epoch == other.Epoch && IsPromoting && !other.IsPromoting);
 }
 
 /// <summary>Represents a Sentinel with a dedicated connection, which stays open to receive failover events.</summary>
@@ -22,26 +22,26 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
     private readonly EndPoint _endPoint = factory.Options.EndPoints[0];
     private Task<IConnectionMultiplexer>? _connecting;
     private TimeSpan _connectingSince;
-    private Task<SentinelAnswer>? _asking;
+    private Task<SentinelReply>? _query;
 
     public bool IsConnected => _connecting is { IsCompletedSuccessfully: true, Result.IsConnected: true };
 
-    /// <inheritdoc cref="ClientFactory.Trouble"/>
-    public string? Trouble => factory.Trouble;
+    /// <inheritdoc cref="ClientFactory.FailureReason"/>
+    public string? FailureReason => factory.FailureReason;
 
     /// <summary>Queries the primary of the service. If a query is pending, returns that query instead of sending another.</summary>
     /// <exception cref="RedisServerException">The Sentinel doesn't monitor the service, or rejects the query.</exception>
     /// <exception cref="NoPrimaryException">The Sentinel is unreachable.</exception>
-    public Task<SentinelAnswer> AskAsync(string service)
+    public Task<SentinelReply> QueryAsync(string service)
     {
-        if (_asking is null or { IsCompleted: true })
-            _asking = AskOnceAsync(service);
-        return _asking;
+        if (_query is null or { IsCompleted: true })
+            _query = QueryOnceAsync(service);
+        return _query;
     }
 
     public ValueTask DisposeAsync() => new(ClientClosing.AbortAsync(_connecting));
 
-    private async Task<SentinelAnswer> AskOnceAsync(string service)
+    private async Task<SentinelReply> QueryOnceAsync(string service)
     {
         var multiplexer = await ConnectAsync().ConfigureAwait(false);
         if (!multiplexer.IsConnected)
@@ -52,27 +52,27 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
         var fields = reply.ToDictionary(field => field.Key, field => field.Value, StringComparer.Ordinal);
         var flags = fields["flags"];
         var isChanging = flags.Contains("failover_in_progress", StringComparison.Ordinal) || flags.Contains("o_down", StringComparison.Ordinal);
-        var promoted = isChanging ? await ChosenAsync(server, service).ConfigureAwait(false) : null;
-        var primary = promoted ?? Address(fields["ip"], fields["port"]);
+        var promoted = isChanging ? await FindPromotedReplicaAsync(server, service).ConfigureAwait(false) : null;
+        var primary = promoted ?? ParseEndPoint(fields["ip"], fields["port"]);
         var epoch = long.Parse(fields["config-epoch"], CultureInfo.InvariantCulture);
-        return new SentinelAnswer(primary, epoch, isChanging, promoted is not null);
+        return new SentinelReply(primary, epoch, isChanging, promoted is not null);
     }
 
     // The Sentinel that leads a failover reports the previous primary until the new one has responded, up to a second after the promotion.
     // However, it flags the selected replica earlier.
-    private static async Task<EndPoint?> ChosenAsync(IServer sentinel, string service)
+    private static async Task<EndPoint?> FindPromotedReplicaAsync(IServer sentinel, string service)
     {
         foreach (var replica in await sentinel.SentinelReplicasAsync(service).ConfigureAwait(false))
         {
             var fields = replica.ToDictionary(field => field.Key, field => field.Value, StringComparer.Ordinal);
             if (fields["flags"].Contains("promoted", StringComparison.Ordinal))
-                return Address(fields["ip"], fields["port"]);
+                return ParseEndPoint(fields["ip"], fields["port"]);
         }
 
         return null;
     }
 
-    private static EndPoint Address(string host, string port)
+    private static EndPoint ParseEndPoint(string host, string port)
     {
         var number = int.Parse(port, CultureInfo.InvariantCulture);
         return IPAddress.TryParse(host, out var address) ? new IPEndPoint(address, number) : new DnsEndPoint(host, number);
@@ -81,11 +81,11 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
     private Task<IConnectionMultiplexer> ConnectAsync()
     {
         // A client reconnects automatically, but only with the credentials that it was created with.
-        var mayBeRefused = factory.CanCredentialsChange
+        var mightBeRejected = factory.CanCredentialsChange
             && _connecting is { IsCompleted: true }
             && !IsConnected
-            && clock.Now - _connectingSince >= ServerQuestion.AnswerTimeout;
-        if (_connecting is null or { IsFaulted: true } or { IsCanceled: true } || mayBeRefused)
+            && clock.Now - _connectingSince >= ServerQuery.ReplyTimeout;
+        if (_connecting is null or { IsFaulted: true } or { IsCanceled: true } || mightBeRejected)
         {
             _ = ClientClosing.AbortAsync(_connecting);
             _connecting = ConnectOnceAsync();

@@ -6,7 +6,7 @@ namespace RedisLocking.Connections;
 /// <summary>Queries the Sentinels of a connection string for the primary of its service.</summary>
 internal sealed class SentinelGroup : IAsyncDisposable
 {
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(1);
 
     // The first reply is usually correct, so a Sentinel with newer information gets only this much additional time.
     private static readonly TimeSpan SettleTimeout = TimeSpan.FromMilliseconds(50);
@@ -19,9 +19,9 @@ internal sealed class SentinelGroup : IAsyncDisposable
     public SentinelGroup(ClientFactory factory, Action onEvent, MonotonicClock clock)
     {
         var options = factory.Options;
-        var endPoints = ConnectionText.Sentinels(options).ToList();
-        _sentinels = [.. endPoints.Select(endPoint => new Sentinel(factory.For(ConnectionText.OfSentinel(options, endPoint)), onEvent, clock))];
-        _names = string.Join(", ", endPoints.Select(EndPointText.Of));
+        var endPoints = ClientOptions.GetSentinels(options).ToList();
+        _sentinels = [.. endPoints.Select(endPoint => new Sentinel(factory.WithOptions(ClientOptions.ForSentinel(options, endPoint)), onEvent, clock))];
+        _names = string.Join(", ", endPoints.Select(EndPointText.Format));
         _service = options.ServiceName!;
         _clock = clock;
     }
@@ -31,43 +31,43 @@ internal sealed class SentinelGroup : IAsyncDisposable
     /// <summary>
     /// Gets the reason why the Sentinel clients couldn't be configured or authenticated, or null if one of them is connected or there is no such problem.
     /// </summary>
-    public string? Trouble
+    public string? FailureReason
     {
         get
         {
             if (_sentinels.Any(sentinel => sentinel.IsConnected))
                 return null;
 
-            var failure = _sentinels.Select(sentinel => sentinel.Trouble).OfType<string>().FirstOrDefault();
+            var failure = _sentinels.Select(sentinel => sentinel.FailureReason).OfType<string>().FirstOrDefault();
             return failure is null ? null : $"no Sentinel responds at {_names}: {failure}";
         }
     }
 
     /// <summary>Returns the most recent reply among the Sentinels that respond in time. Calls must not overlap.</summary>
     /// <exception cref="NoPrimaryException">No Sentinel responds, or none monitors the service.</exception>
-    public async Task<SentinelAnswer> FindPrimaryAsync()
+    public async Task<SentinelReply> FindPrimaryAsync()
     {
-        var asking = _sentinels.Select(sentinel => sentinel.AskAsync(_service)).ToList();
-        SentinelAnswer? best = null;
-        var changing = false;
-        string? refusal = null;
-        using var over = new CancellationTokenSource();
-        var patience = Task.Delay(AnswerTimeout, _clock.Provider, over.Token);
-        while (asking.Count > 0 && await Task.WhenAny([.. asking, patience]).ConfigureAwait(false) is Task<SentinelAnswer> answered)
+        var queries = _sentinels.Select(sentinel => sentinel.QueryAsync(_service)).ToList();
+        SentinelReply? best = null;
+        var isChanging = false;
+        string? rejection = null;
+        using var timerCancellation = new CancellationTokenSource();
+        var timeout = Task.Delay(ReplyTimeout, _clock.Provider, timerCancellation.Token);
+        while (queries.Count > 0 && await Task.WhenAny([.. queries, timeout]).ConfigureAwait(false) is Task<SentinelReply> completed)
         {
-            asking.Remove(answered);
+            queries.Remove(completed);
             try
             {
-                var answer = await answered.ConfigureAwait(false);
+                var reply = await completed.ConfigureAwait(false);
                 if (best is null)
-                    patience = Task.Delay(SettleTimeout, _clock.Provider, over.Token);
-                changing |= answer.Changing;
-                if (best is not { } known || answer.KnowsMoreThan(known))
-                    best = answer;
+                    timeout = Task.Delay(SettleTimeout, _clock.Provider, timerCancellation.Token);
+                isChanging |= reply.IsChanging;
+                if (best is not { } known || reply.IsNewerThan(known))
+                    best = reply;
             }
             catch (RedisServerException error)
             {
-                refusal = error.Message;
+                rejection = error.Message;
             }
             catch (Exception)
             {
@@ -75,10 +75,10 @@ internal sealed class SentinelGroup : IAsyncDisposable
             }
         }
 
-        await over.CancelAsync().ConfigureAwait(false);
-        foreach (var late in asking)
-            late.IgnoreFailure();
-        return best is { } found ? found with { Changing = changing } : throw new NoPrimaryException(Explain(refusal));
+        await timerCancellation.CancelAsync().ConfigureAwait(false);
+        foreach (var pending in queries)
+            pending.IgnoreFailure();
+        return best is { } found ? found with { IsChanging = isChanging } : throw new NoPrimaryException(Explain(rejection));
     }
 
     public async ValueTask DisposeAsync()
@@ -87,12 +87,12 @@ internal sealed class SentinelGroup : IAsyncDisposable
             await sentinel.DisposeAsync().ConfigureAwait(false);
     }
 
-    private string Explain(string? refusal)
+    private string Explain(string? rejection)
     {
-        if (refusal is null)
-            return Trouble ?? $"no Sentinel responds at {_names}";
-        return refusal.Contains("No such master", StringComparison.Ordinal)
+        if (rejection is null)
+            return FailureReason ?? $"no Sentinel responds at {_names}";
+        return rejection.Contains("No such master", StringComparison.Ordinal)
             ? $"the Sentinels at {_names} monitor no service '{_service}', which is the serviceName of the connection string"
-            : $"the Sentinels at {_names} rejected the query for the primary: '{refusal}'";
+            : $"the Sentinels at {_names} rejected the query for the primary: '{rejection}'";
     }
 }

@@ -15,18 +15,18 @@ namespace RedisLocking.Connections;
 internal sealed class SpareClient : IAsyncDisposable
 {
     private readonly Lock _gate = new();
-    private readonly ClientFactory _ofFirst;
+    private readonly ClientFactory _mainFactory;
     private readonly MonotonicClock _clock;
     private readonly BackgroundCheck _check;
-    private volatile IConnectionMultiplexer? _first;
+    private volatile IConnectionMultiplexer? _main;
     private Task<IConnectionMultiplexer>? _connecting;
     private bool _isClosed;
-    private bool _hasReplaced;
-    private bool _mayBeElsewhere;
+    private bool _wasRequested;
+    private bool _mightBeOnOtherServer;
 
-    public SpareClient(ClientFactory ofFirst, MonotonicClock clock)
+    public SpareClient(ClientFactory mainFactory, MonotonicClock clock)
     {
-        _ofFirst = ofFirst;
+        _mainFactory = mainFactory;
         _clock = clock;
         _check = new BackgroundCheck(CompareAsync);
     }
@@ -37,16 +37,16 @@ internal sealed class SpareClient : IAsyncDisposable
 
     /// <summary>
     /// Returns the spare client for a call that the main client doesn't send. Returns null while it isn't connected, or might be connected to a
-    /// different server than <paramref name="first"/>.
+    /// different server than <paramref name="main"/>.
     /// </summary>
-    public IConnectionMultiplexer? Replacing(IConnectionMultiplexer first)
+    public IConnectionMultiplexer? FindSubstitute(IConnectionMultiplexer main)
     {
         lock (_gate)
         {
-            _hasReplaced = true;
-            if (_mayBeElsewhere && first.IsConnected)
+            _wasRequested = true;
+            if (_mightBeOnOtherServer && main.IsConnected)
                 Replace_NeedsGate();
-            return first == _first && !_mayBeElsewhere ? Connected : null;
+            return main == _main && !_mightBeOnOtherServer ? Connected : null;
         }
     }
 
@@ -54,32 +54,32 @@ internal sealed class SpareClient : IAsyncDisposable
     /// Called when the main client loses a connection, and when it restores one. The DNS name might now resolve to a different server, while the
     /// spare client stays connected to one that still grants locks. That is harmless for renewals.
     /// </summary>
-    public void OnFirstInterrupted(bool isRestored)
+    public void OnMainInterrupted(bool isRestored)
     {
         lock (_gate)
         {
-            _mayBeElsewhere = _first is not null;
-            if (isRestored && _mayBeElsewhere && _hasReplaced)
+            _mightBeOnOtherServer = _main is not null;
+            if (isRestored && _mightBeOnOtherServer && _wasRequested)
                 Replace_NeedsGate();
         }
     }
 
     /// <summary>Gets whether the spare client has ever been requested for a call in place of the main client.</summary>
-    public bool HasReplaced => Volatile.Read(ref _hasReplaced);
+    public bool WasRequested => Volatile.Read(ref _wasRequested);
 
     /// <summary>Called when a call received no reply. The spare client might have sent that call.</summary>
-    public void OnUnanswered()
+    public void OnNoReply()
     {
-        if (HasReplaced)
+        if (WasRequested)
             Suspect();
     }
 
-    /// <summary>Connects a new client to the servers of <paramref name="first"/>.</summary>
-    public void Follow(IConnectionMultiplexer first)
+    /// <summary>Connects a new client to the servers of <paramref name="main"/>.</summary>
+    public void Follow(IConnectionMultiplexer main)
     {
         lock (_gate)
         {
-            _first = first;
+            _main = main;
             Replace_NeedsGate();
         }
     }
@@ -99,9 +99,9 @@ internal sealed class SpareClient : IAsyncDisposable
     {
         if (_isClosed)
             return;
-        _mayBeElsewhere = false;
+        _mightBeOnOtherServer = false;
         _ = ClientClosing.AbortAsync(_connecting);
-        _connecting = ConnectAsync(_ofFirst.For(ConnectionText.WithThreads(_ofFirst.Options, _first!.GetEndPoints(configuredOnly: true))));
+        _connecting = ConnectAsync(_mainFactory.WithOptions(ClientOptions.WithThreads(_mainFactory.Options, _main!.GetEndPoints(configuredOnly: true))));
     }
 
     private async Task<IConnectionMultiplexer> ConnectAsync(ClientFactory factory)
@@ -116,25 +116,25 @@ internal sealed class SpareClient : IAsyncDisposable
         finally
         {
             // The DNS record or the password might have changed since the main client connected.
-            if (client is null || !ClientView.Primaries(client).Any())
+            if (client is null || !ClientView.GetPrimaries(client).Any())
                 Suspect();
         }
     }
 
     private async Task CompareAsync(CancellationToken closing)
     {
-        await Task.Delay(ServerQuestion.AnswerTimeout, _clock.Provider, closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(ServerQuery.ReplyTimeout, _clock.Provider, closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (closing.IsCancellationRequested || Volatile.Read(ref _connecting) is not { IsCompleted: true } spare)
             return;
 
         var spareHealth = spare.IsCompletedSuccessfully
-            ? await ClientAnswers.AskServersAsync(spare.Result, _clock, closing).ConfigureAwait(false)
-            : ClientAnswers.None;
-        if (spareHealth.AreFlawless)
+            ? await ClientHealth.ProbeServersAsync(spare.Result, _clock, closing).ConfigureAwait(false)
+            : ClientHealth.None;
+        if (spareHealth.IsHealthy)
             return;
 
-        var mainHealth = await ClientAnswers.AskServersAsync(_first!, _clock, closing).ConfigureAwait(false);
-        if (!mainHealth.AreBetterThan(spareHealth))
+        var mainHealth = await ClientHealth.ProbeServersAsync(_main!, _clock, closing).ConfigureAwait(false);
+        if (!mainHealth.IsBetterThan(spareHealth))
             return;
 
         lock (_gate)

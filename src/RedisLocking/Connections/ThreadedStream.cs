@@ -11,7 +11,7 @@ namespace RedisLocking.Connections;
 /// <param name="onUsed">Called once, before the first synchronous write or when the stream is closed.</param>
 internal sealed class ThreadedStream(Socket socket, Action? onUsed = null) : NetworkStream(socket, ownsSocket: true), IValueTaskSource<int>
 {
-    private static readonly TimeSpan LongestPoll = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private Action? _onUsed = onUsed;
@@ -33,7 +33,7 @@ internal sealed class ThreadedStream(Socket socket, Action? onUsed = null) : Net
     public override int Read(Span<byte> buffer)
     {
         // Poll waits in the kernel. A receive would allocate, and would depend on the thread that monitors all sockets.
-        while (!Socket.Poll(LongestPoll, SelectMode.SelectRead))
+        while (!Socket.Poll(PollTimeout, SelectMode.SelectRead))
         {
         }
 

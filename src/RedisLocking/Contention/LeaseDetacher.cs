@@ -25,7 +25,7 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     /// <exception cref="LockUnavailableException">Redis didn't respond. If the script might have run, the entry is lost.</exception>
     public async Task<Detachment> DetachAsync(ScriptedKind kind, LockEntry entry, TimeSpan ttl)
     {
-        LongestTtl.ThrowIfExceeded(maxTtl, ttl, "a handle of lock", entry.Keys.Name, nameof(ttl));
+        TtlLimit.ThrowIfExceeded(maxTtl, ttl, "a handle of lock", entry.Keys.Name, nameof(ttl));
         var secret = DetachedGrant.NewSecret();
         var minHold = entry.LeaseTerms.MinHoldLeftAfter(host.Clock.Now - entry.Lease!.MinHoldStartedAt);
         var idBeforeToken = DetachedGrant.CreateIdPrefix(entry.Keys.Name, entry.LeaseTerms.Owner, ttl, minHold, secret);

@@ -26,7 +26,7 @@ internal partial class LockCoordinator
         }
     }
 
-    public void CountCycle() => Host.Metrics.Deadlocked(Kind);
+    public void CountCycle() => Host.Metrics.RecordDeadlock(Kind);
 
     public void Abort(Waiter waiter, LockDeadlockException deadlock)
     {

@@ -98,7 +98,7 @@ internal partial class LockCoordinator
         switch (step.Action)
         {
             case Step.StepAction.CountWaiter:
-                Host.Metrics.Arrived(Kind, LockResults.Local, step.WaitersAhead);
+                Host.Metrics.RecordQueueLength(Kind, LockResults.Local, step.WaitersAhead);
                 break;
             case Step.StepAction.Attempt:
                 Attempt();
@@ -127,7 +127,7 @@ internal partial class LockCoordinator
                     ConfirmPass(step.Entry!, releaseResult);
                 step.Entry!.AssignTo(step.Lease!);
                 if (step.HandoffKind is { } handoffKind)
-                    Host.Metrics.HandedOff(Kind, handoffKind);
+                    Host.Metrics.RecordHandoff(Kind, handoffKind);
                 step.Waiter!.Complete(LockAttempt.Granted(step.Lease!));
                 break;
             case Step.StepAction.Release:

@@ -135,7 +135,7 @@ internal partial class LockCoordinator : IWakeable
         if (removed is { JoinMayBeLate: true })
             _kind.Sweep(Keys, id);
         if (removed is { HasHandoff: true })
-            Host.Metrics.ClaimExpired(Kind);
+            Host.Metrics.RecordExpiredHandoff(Kind);
         if (reply.Status == AcquireStatus.QueuedNotSubscribed)
             _kind.Wake.OnNotSubscribed();
         else if (reply.Status == AcquireStatus.Queued)
@@ -143,7 +143,7 @@ internal partial class LockCoordinator : IWakeable
         if (reply.HasOtherPermitCount)
             _kind.OnPermitCountMismatch(Name);
         if (joins && reply.Status is AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed)
-            Host.Metrics.Arrived(Kind, LockResults.Remote, reply.WaitersAhead);
+            Host.Metrics.RecordQueueLength(Kind, LockResults.Remote, reply.WaitersAhead);
         Execute(step);
     }
 

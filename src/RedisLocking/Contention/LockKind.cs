@@ -106,7 +106,7 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// <summary>Completes the wait of a deadlock victim that has been removed from its queue.</summary>
     public void FailVictim(Waiter waiter, LockDeadlockException deadlock)
     {
-        Host.Metrics.VictimEnded(name);
+        Host.Metrics.RecordVictim(name);
         Host.Logger.Deadlocked(waiter.Queue.Name, deadlock.Message);
         waiter.CompleteAsVictim(deadlock);
     }

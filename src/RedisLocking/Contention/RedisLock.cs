@@ -206,21 +206,21 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     private void RecordGranted(string leaseId, FencingToken token, TimeSpan startedAt, Activity? activity)
     {
         RecordMetrics(LockResults.Granted, startedAt);
-        activity.Granted(leaseId, token);
+        activity.SetAcquired(leaseId, token);
         Host.Traces?.Store(keys, activity);
     }
 
     private void RecordEnded(string result, TimeSpan startedAt, Activity? activity)
     {
         RecordMetrics(result, startedAt);
-        activity.Ended(result);
+        activity.SetResult(result);
     }
 
     private void RecordUnavailable(LockUnavailableException failure, TimeSpan startedAt, Activity? activity)
     {
         RecordMetrics(LockResults.Unavailable, startedAt);
-        activity.Failed(LockResults.Unavailable, failure);
+        activity.SetFailed(LockResults.Unavailable, failure);
     }
 
-    private void RecordMetrics(string result, TimeSpan startedAt) => Host.Metrics.Acquired(kind.Name, result, Host.Clock.Now - startedAt);
+    private void RecordMetrics(string result, TimeSpan startedAt) => Host.Metrics.RecordAcquisition(kind.Name, result, Host.Clock.Now - startedAt);
 }

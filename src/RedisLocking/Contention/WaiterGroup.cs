@@ -71,7 +71,7 @@ internal sealed class WaiterGroup : ILocalQueue
 
     public BlockedWait? Describe(Waiter waiter) => _queue.Describe(this, waiter);
 
-    public void CountCycle() => Kind.Host.Metrics.Deadlocked(Kind.Name);
+    public void CountCycle() => Kind.Host.Metrics.RecordDeadlock(Kind.Name);
 
     public void Abort(Waiter waiter, LockDeadlockException deadlock)
     {

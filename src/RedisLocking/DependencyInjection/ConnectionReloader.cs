@@ -78,7 +78,7 @@ internal sealed class ConnectionReloader(IRedisOptions original, ReloadedLogins 
 
     private void LogReloadedCredentials(ConfigurationOptions server)
     {
-        var endPoints = string.Join(", ", server.EndPoints.Select(EndPointText.Of));
+        var endPoints = string.Join(", ", server.EndPoints.Select(EndPointText.Format));
         logger.CredentialsReloaded(endPoints);
     }
 

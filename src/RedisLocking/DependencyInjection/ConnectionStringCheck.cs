@@ -11,14 +11,14 @@ namespace RedisLocking.DependencyInjection;
 /// </summary>
 internal sealed class ConnectionStringCheck(IServiceProvider services, IOptionsMonitor<RedisLockOptions> options) : IHostedService
 {
-    public static InvalidOperationException Missing(string name) => new(
+    public static InvalidOperationException CreateMissingException(string name) => new(
         $"RedisLocking has no Redis: the configuration has no ConnectionStrings:{name}. Set it in appsettings.json, or as the environment variable "
         + $"ConnectionStrings__{name}, to a value such as localhost:6379. In a test, call services.AddTestLocking() of the package RedisLocking.Testing.");
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
         var isMissing = options.CurrentValue is { ConnectionString: null, Quorum.Count: 0 };
-        if (isMissing && !BuildTime.IsNow && !TestHost.HasTestServer(services))
+        if (isMissing && !BuildTime.IsGeneratingDocument && !TestHost.HasTestServer(services))
             _ = services.GetService<ILockProvider>(); // This throws only if the Redis provider is still the registered one.
         return Task.CompletedTask;
     }

@@ -44,7 +44,7 @@ public static class RedisLockingServiceCollectionExtensions
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddRedisLocking(
         this IServiceCollection services, string connectionString, Action<RedisLockOptions>? configure = null) =>
-        services.AddProvider(key: null, options => options.Configure(With(connectionString, configure)), connection: null);
+        services.AddProvider(key: null, options => options.Configure(WithConnectionString(connectionString, configure)), connection: null);
 
     /// <summary>
     /// Registers <see cref="ILockProvider"/> as a singleton that uses an application-managed connection. The host connects at startup, and waits
@@ -82,7 +82,7 @@ public static class RedisLockingServiceCollectionExtensions
         this IServiceCollection services, object key, string connectionString, Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return services.AddProvider(key, options => options.Configure(With(connectionString, configure)), connection: null);
+        return services.AddProvider(key, options => options.Configure(WithConnectionString(connectionString, configure)), connection: null);
     }
 
     /// <summary>
@@ -120,19 +120,19 @@ public static class RedisLockingServiceCollectionExtensions
             .ValidateOnStart());
         services.AddSingleton<IValidateOptions<RedisLockOptions>>(new RedisLockOptionsValidator(name));
         AttributeGuards.Add(services);
-        StartConnector.Add<ILockProvider>(services, key);
+        StartupConnector.Add<ILockProvider>(services, key);
         services.AddSingleton(provider => new ProviderCreation(key, MayBlockOrFail(provider, name, hasFactory: connection is not null, connectionName)));
         if (key is null)
         {
-            services.AddSingleton<ILockProvider>(provider => StartConnector.Track(provider, Make(provider, key, name, connection, connectionName)));
-            services.AddSingleton(provider => AdministrationOf(provider.GetRequiredService<ILockProvider>()));
-            ProviderServices.Add(services, provider => AnswersOf(provider.GetRequiredService<ILockProvider>()));
+            services.AddSingleton<ILockProvider>(provider => StartupConnector.Track(provider, CreateMonitoredProvider(provider, key, name, connection, connectionName)));
+            services.AddSingleton(provider => GetAdministration(provider.GetRequiredService<ILockProvider>()));
+            ProviderServices.Add(services, provider => GetResponseStore(provider.GetRequiredService<ILockProvider>()));
         }
         else
         {
             services.AddKeyedSingleton<ILockProvider>(
-                key, (provider, _) => StartConnector.Track(provider, Make(provider, key, name, connection, connectionName)));
-            services.AddKeyedSingleton(key, (provider, _) => AdministrationOf(provider.GetRequiredKeyedService<ILockProvider>(key)));
+                key, (provider, _) => StartupConnector.Track(provider, CreateMonitoredProvider(provider, key, name, connection, connectionName)));
+            services.AddKeyedSingleton(key, (provider, _) => GetAdministration(provider.GetRequiredKeyedService<ILockProvider>(key)));
         }
 
         return services;
@@ -145,16 +145,16 @@ public static class RedisLockingServiceCollectionExtensions
         builder.Configure(options => RedisLockSection.Bind(section, options));
     }
 
-    private static ILockAdministration AdministrationOf(ILockProvider locks) => ProviderFeatures.Find<ILockAdministration>(locks)
+    private static ILockAdministration GetAdministration(ILockProvider locks) => ProviderFeatures.Find<ILockAdministration>(locks)
         ?? throw new InvalidOperationException(
-            $"The registered {nameof(ILockProvider)} is a {locks.GetType().Name}. Register its {nameof(ILockAdministration)} too.{AdviceForWrapper(locks)}");
+            $"The registered {nameof(ILockProvider)} is a {locks.GetType().Name}. Register its {nameof(ILockAdministration)} too.{GetWrapperAdvice(locks)}");
 
-    private static IAnswerStore AnswersOf(ILockProvider locks) => ProviderFeatures.Find<IAnswerStore>(locks)
+    private static IAnswerStore GetResponseStore(ILockProvider locks) => ProviderFeatures.Find<IAnswerStore>(locks)
         ?? throw new InvalidOperationException(
             $"The registered {nameof(ILockProvider)} is a {locks.GetType().Name}, which has no idempotency store. "
-            + $"Register an {nameof(IAnswerStore)} too.{AdviceForWrapper(locks)}");
+            + $"Register an {nameof(IAnswerStore)} too.{GetWrapperAdvice(locks)}");
 
-    private static string AdviceForWrapper(ILockProvider locks) =>
+    private static string GetWrapperAdvice(ILockProvider locks) =>
         locks is IServiceProvider ? "" : $" If it wraps another provider, implement {nameof(IServiceProvider)} and forward the call to that provider.";
 
     private static bool MayBlockOrFail(IServiceProvider services, string name, bool hasFactory, string? connectionName)
@@ -165,7 +165,7 @@ public static class RedisLockingServiceCollectionExtensions
         return options.Quorum.Count == 0 && (hasFactory || mightUseApplicationClient);
     }
 
-    private static ILockProvider Make(
+    private static ILockProvider CreateMonitoredProvider(
         IServiceProvider services, object? key, string name, Func<IServiceProvider, IConnectionMultiplexer>? connection, string? connectionName)
     {
         var options = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get(name);
@@ -190,7 +190,7 @@ public static class RedisLockingServiceCollectionExtensions
         if (connection is null && options.ConnectionString is not null)
             return new RedisLockProvider(options, time, loggers, meters);
         if (connectionName is not null)
-            throw ConnectionStringCheck.Missing(connectionName);
+            throw ConnectionStringCheck.CreateMissingException(connectionName);
 
         var multiplexer = connection is not null ? connection(services) : services.GetService<IConnectionMultiplexer>();
         ProviderCreation.OnConnected(services, key);
@@ -204,9 +204,9 @@ public static class RedisLockingServiceCollectionExtensions
         return new RedisLockProvider(options, time, loggers, meters);
     }
 
-    private static Action<RedisLockOptions> With(string connectionString, Action<RedisLockOptions>? configure)
+    private static Action<RedisLockOptions> WithConnectionString(string connectionString, Action<RedisLockOptions>? configure)
     {
-        if (!BuildTime.IsNow)
+        if (!BuildTime.IsGeneratingDocument)
             ArgumentNullException.ThrowIfNull(connectionString);
         return options =>
         {

@@ -28,7 +28,7 @@ public static class RedisLocksHostBuilderExtensions
         this IHostApplicationBuilder builder, string? connectionName = "Redis", Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        Add(builder.Services, Checked(connectionName), configure);
+        Add(builder.Services, ValidateConnectionName(connectionName), configure);
         return builder;
     }
 
@@ -36,13 +36,13 @@ public static class RedisLocksHostBuilderExtensions
     public static IHostBuilder AddRedisLocks(this IHostBuilder builder, string? connectionName = "Redis", Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var name = Checked(connectionName);
+        var name = ValidateConnectionName(connectionName);
         AttributeGuards.PrepareAdapters();
         return builder.ConfigureServices((_, services) => Add(services, name, configure));
     }
 
     // The message doesn't include the argument, because a connection string might contain a password.
-    private static string? Checked(string? connectionName)
+    private static string? ValidateConnectionName(string? connectionName)
     {
         var isValid = connectionName is null || (!string.IsNullOrWhiteSpace(connectionName) && !connectionName.AsSpan().ContainsAny(":,="));
         if (!isValid)
@@ -73,18 +73,18 @@ public static class RedisLocksHostBuilderExtensions
         {
             // The binder calls every property setter, even if the section lacks the key, so restore the flag afterward.
             var section = configuration.GetSection(RedisLockSection.DefaultName);
-            var isBudgetChosen = options.IsBudgetChosen || section[nameof(options.LocalPassBudget)] is not null;
+            var isBudgetSet = options.IsLocalPassBudgetSet || section[nameof(options.LocalPassBudget)] is not null;
             RedisLockSection.Bind(section, options);
-            options.IsBudgetChosen = isBudgetChosen;
+            options.IsLocalPassBudgetSet = isBudgetSet;
             options.DefaultMaxTurn = TimeSpan.FromMilliseconds(25);
             configure?.Invoke(options);
         })
         .PostConfigure<IConfiguration>((options, configuration) =>
         {
             if (options is { ConnectionString: null, Quorum.Count: 0 } && connectionName is not null
-                && configuration.GetConnectionString(connectionName) is { } text && !string.IsNullOrWhiteSpace(text))
+                && configuration.GetConnectionString(connectionName) is { } connectionString && !string.IsNullOrWhiteSpace(connectionString))
             {
-                options.ConnectionString = text;
+                options.ConnectionString = connectionString;
             }
 
             options.SettingWarnings = [.. options.SettingWarnings, .. MisplacedSettings.GetWarnings(configuration, options)];

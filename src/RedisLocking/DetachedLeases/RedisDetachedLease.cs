@@ -59,12 +59,12 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
         try
         {
             var wasHeld = await SendReleaseAsync().ConfigureAwait(false);
-            Metrics.Released(kind.Name, wasHeld ? LockResults.Released : LockResults.NotOurs);
+            Metrics.RecordRelease(kind.Name, wasHeld ? LockResults.Released : LockResults.NotOurs);
             return wasHeld;
         }
         catch (StoreFailure failure)
         {
-            Metrics.Released(kind.Name, LockResults.Unavailable);
+            Metrics.RecordRelease(kind.Name, LockResults.Unavailable);
             if (failure.MayHaveRun && MinHoldEnd is { } end)
                 services.MinHolds.Sweep(kind.Store, keys, LeaseId, end);
             else if (failure.MayHaveRun)
@@ -101,12 +101,12 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
         try
         {
             var isRenewed = await call.Result.ConfigureAwait(false);
-            Metrics.Renewed(kind.Name, isRenewed ? LockResults.Renewed : LockResults.Refused);
+            Metrics.RecordRenewal(kind.Name, isRenewed ? LockResults.Renewed : LockResults.Refused);
             return isRenewed ? call.Sent : null;
         }
         catch (StoreFailure failure)
         {
-            Metrics.Renewed(kind.Name, LockResults.Unavailable);
+            Metrics.RecordRenewal(kind.Name, LockResults.Unavailable);
             throw CreateUnavailableException("renewed", failure);
         }
     }

@@ -16,16 +16,16 @@ internal static class LockActivities
 
     public static Scope StartRelease(LockName name, string kind) => Start("lock.release", name, kind);
 
-    public static void Granted(this Activity? activity, string leaseId, FencingToken token)
+    public static void SetAcquired(this Activity? activity, string leaseId, FencingToken token)
     {
         activity?.SetTag(LockTags.Result, LockResults.Granted);
         activity?.SetTag(LockTags.LeaseId, leaseId);
         activity?.SetTag(LockTags.FencingToken, token.Value);
     }
 
-    public static void Ended(this Activity? activity, string result) => activity?.SetTag(LockTags.Result, result);
+    public static void SetResult(this Activity? activity, string result) => activity?.SetTag(LockTags.Result, result);
 
-    public static void Failed(this Activity? activity, string result, Exception failure)
+    public static void SetFailed(this Activity? activity, string result, Exception failure)
     {
         activity?.SetTag(LockTags.Result, result);
         activity?.SetTag(LockTags.ErrorType, failure.GetType().FullName);

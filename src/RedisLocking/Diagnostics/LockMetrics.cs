@@ -30,8 +30,8 @@ internal sealed class LockMetrics : IDisposable
     private readonly UpDownCounter<long> _held;
     private readonly Counter<long> _swept;
     private readonly Histogram<int> _queueLengths;
-    private readonly Counter<long> _handOffs;
-    private readonly Counter<long> _expiredClaims;
+    private readonly Counter<long> _handoffs;
+    private readonly Counter<long> _expiredHandoffs;
     private readonly Counter<long> _deadlocks;
     private readonly Counter<long> _victims;
     private readonly Histogram<int> _locksPerCall;
@@ -56,11 +56,11 @@ internal sealed class LockMetrics : IDisposable
             "{waiter}",
             "Waiters ahead of a new waiter, by kind and queue: the queue of this process (local) or of all processes (remote).",
             advice: QueueLengths);
-        _handOffs = _meter.CreateCounter<long>(
+        _handoffs = _meter.CreateCounter<long>(
             "redislocking.handoffs",
             "{handoff}",
             "Locks handed off to waiters, by kind and method: local (within the process), remote (by message) or promoted (found by polling).");
-        _expiredClaims = _meter.CreateCounter<long>(
+        _expiredHandoffs = _meter.CreateCounter<long>(
             "redislocking.claims.expired", "{claim}", "Handoffs whose window expired before the waiter accepted the lock, by kind.");
         _deadlocks = _meter.CreateCounter<long>(
             "redislocking.deadlocks", "{deadlock}", "Wait cycles whose victim is in this process, by the kind of lock that it waits for.");
@@ -74,36 +74,36 @@ internal sealed class LockMetrics : IDisposable
 
     public bool MeasuresHolds => _holds.Enabled;
 
-    public void Acquired(string kind, string result, TimeSpan waited)
+    public void RecordAcquisition(string kind, string result, TimeSpan waited)
     {
         Add(_acquisitions, 1, kind, LockTags.Result, result);
         Record(_waits, waited.TotalSeconds, kind, LockTags.Result, result);
     }
 
     /// <summary>Changes the number of held leases by <paramref name="count"/>, which is negative for leases that are no longer held.</summary>
-    public void Held(string kind, int count = 1) => Add(_held, count, kind);
+    public void ChangeHeldCount(string kind, int count = 1) => Add(_held, count, kind);
 
-    public void HeldFor(string kind, TimeSpan duration) => Record(_holds, duration.TotalSeconds, kind);
+    public void RecordHoldDuration(string kind, TimeSpan duration) => Record(_holds, duration.TotalSeconds, kind);
 
-    public void Lost(string kind, string reason) => Add(_lost, 1, kind, LockTags.Reason, reason);
+    public void RecordLoss(string kind, string reason) => Add(_lost, 1, kind, LockTags.Reason, reason);
 
-    public void Released(string kind, string result) => Add(_releases, 1, kind, LockTags.Result, result);
+    public void RecordRelease(string kind, string result) => Add(_releases, 1, kind, LockTags.Result, result);
 
-    public void Renewed(string kind, string result) => Add(_renewals, 1, kind, LockTags.Result, result);
+    public void RecordRenewal(string kind, string result) => Add(_renewals, 1, kind, LockTags.Result, result);
 
-    public void Arrived(string kind, string queue, int inFront) => Record(_queueLengths, inFront, kind, LockTags.Queue, queue);
+    public void RecordQueueLength(string kind, string queue, int waitersAhead) => Record(_queueLengths, waitersAhead, kind, LockTags.Queue, queue);
 
-    public void HandedOff(string kind, string how) => Add(_handOffs, 1, kind, LockTags.HandOff, how);
+    public void RecordHandoff(string kind, string method) => Add(_handoffs, 1, kind, LockTags.Handoff, method);
 
-    public void ClaimExpired(string kind) => Add(_expiredClaims, 1, kind);
+    public void RecordExpiredHandoff(string kind) => Add(_expiredHandoffs, 1, kind);
 
-    public void Deadlocked(string kind) => Add(_deadlocks, 1, kind);
+    public void RecordDeadlock(string kind) => Add(_deadlocks, 1, kind);
 
-    public void VictimEnded(string kind) => Add(_victims, 1, kind);
+    public void RecordVictim(string kind) => Add(_victims, 1, kind);
 
-    public void Shared(string operation, int locks) => _writer.Record(_locksPerCall, locks, new MeasurementTags(LockTags.Operation, operation));
+    public void RecordBatchSize(string operation, int locks) => _writer.Record(_locksPerCall, locks, new MeasurementTags(LockTags.Operation, operation));
 
-    public void Swept() => _writer.Add(_swept, 1, tags: default);
+    public void RecordSweep() => _writer.Add(_swept, 1, tags: default);
 
     /// <inheritdoc cref="MeasurementWriter.FlushAsync"/>
     public Task FlushAsync() => _writer.FlushAsync();
@@ -119,13 +119,13 @@ internal sealed class LockMetrics : IDisposable
         _writer.Add(_swept, 0, tags: default);
         foreach (var kind in LockKinds.All)
         {
-            foreach (var counter in (ReadOnlySpan<Instrument<long>>)[_held, _expiredClaims, _deadlocks, _victims])
+            foreach (var counter in (ReadOnlySpan<Instrument<long>>)[_held, _expiredHandoffs, _deadlocks, _victims])
                 Add(counter, 0, kind);
-            AddZeros(_acquisitions, kind, LockTags.Result, LockResults.OfAcquires);
-            AddZeros(_releases, kind, LockTags.Result, LockResults.OfReleases);
-            AddZeros(_renewals, kind, LockTags.Result, LockResults.OfRenewals);
-            AddZeros(_lost, kind, LockTags.Reason, LockResults.OfLosses);
-            AddZeros(_handOffs, kind, LockTags.HandOff, LockResults.OfHandOffs);
+            AddZeros(_acquisitions, kind, LockTags.Result, LockResults.AcquireResults);
+            AddZeros(_releases, kind, LockTags.Result, LockResults.ReleaseResults);
+            AddZeros(_renewals, kind, LockTags.Result, LockResults.RenewalResults);
+            AddZeros(_lost, kind, LockTags.Reason, LockResults.LossReasons);
+            AddZeros(_handoffs, kind, LockTags.Handoff, LockResults.HandoffMethods);
         }
     }
 

@@ -2,7 +2,7 @@ namespace RedisLocking.Diagnostics;
 
 /// <summary>
 /// Defines the values of the <see cref="LockTags.Result"/>, <see cref="LockTags.Reason"/>, <see cref="LockTags.Queue"/> and
-/// <see cref="LockTags.HandOff"/> tags.
+/// <see cref="LockTags.Handoff"/> tags.
 /// </summary>
 internal static class LockResults
 {
@@ -28,9 +28,9 @@ internal static class LockResults
     public const string Shutdown = "shutdown";
     public const string Session = "session";
 
-    public static readonly string[] OfAcquires = [Granted, Conflict, Unavailable, Cancelled];
-    public static readonly string[] OfReleases = [Released, NotOurs, Unavailable, Exchanged];
-    public static readonly string[] OfRenewals = [Renewed, Refused, Unavailable];
-    public static readonly string[] OfHandOffs = [Local, Remote, Promoted];
-    public static readonly string[] OfLosses = [Expired, Refused, Unavailable, MaxHold, Forced, Session, Shutdown];
+    public static readonly string[] AcquireResults = [Granted, Conflict, Unavailable, Cancelled];
+    public static readonly string[] ReleaseResults = [Released, NotOurs, Unavailable, Exchanged];
+    public static readonly string[] RenewalResults = [Renewed, Refused, Unavailable];
+    public static readonly string[] HandoffMethods = [Local, Remote, Promoted];
+    public static readonly string[] LossReasons = [Expired, Refused, Unavailable, MaxHold, Forced, Session, Shutdown];
 }

@@ -7,7 +7,7 @@ internal static class LockTags
     public const string Result = "redislocking.result";
     public const string Reason = "redislocking.reason";
     public const string Queue = "redislocking.queue";
-    public const string HandOff = "redislocking.handoff";
+    public const string Handoff = "redislocking.handoff";
     public const string Operation = "redislocking.operation";
     public const string Name = "redislocking.lock.name";
     public const string LeaseId = "redislocking.lease.id";

@@ -21,7 +21,7 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
     public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, RecordToBegin[] records, TimeSpan wait, CancellationToken cancellationToken)
     {
         // The combined script can't be used in a Cluster, where the records are in different hash slots.
-        var requestLock = mutex is RedisLock { SharesHeld: false } redisMutex && redisMutex.Kind == mutexes && runner.Connection.Cluster.IsKnownToBeNoCluster
+        var requestLock = mutex is RedisLock { SharesHeld: false } redisMutex && redisMutex.Kind == mutexes && runner.Connection.Cluster.IsKnownToBeStandalone
             ? new RequestLock(redisMutex, records, _acquire, runner)
             : null;
         var lease = await (requestLock ?? mutex).TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);

@@ -58,7 +58,7 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
         {
             if (connection.Current is not { } client)
                 return default;
-            var database = connection.ForThisThread(client).GetDatabase();
+            var database = connection.SelectClient(client).GetDatabase();
             return await BlockedThread.Relay(send(database)).ConfigureAwait(false);
         }
         catch (Exception)

@@ -71,23 +71,23 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     public void OnGranted(RedisLease lease)
     {
-        metrics.Held(lease.Kind);
+        metrics.ChangeHeldCount(lease.Kind);
         if (logger.IsEnabled(LogLevel.Debug)) // After a local pass, reading LeaseId allocates a string.
             logger.Granted(lease.Name, lease.LeaseId, lease.FencingToken);
     }
 
     public void OnEnded(RedisLease lease)
     {
-        metrics.Held(lease.Kind, -1);
+        metrics.ChangeHeldCount(lease.Kind, -1);
 
         // A detached lease still holds its lock, and this process doesn't know for how long.
         if (metrics.MeasuresHolds && !lease.WasDetached)
-            metrics.HeldFor(lease.Kind, Clock.Now - lease.GrantedAt);
+            metrics.RecordHoldDuration(lease.Kind, Clock.Now - lease.GrantedAt);
     }
 
     public void OnLost(RedisLease lease, LossCause cause)
     {
-        metrics.Lost(lease.Kind, cause.Reason);
+        metrics.RecordLoss(lease.Kind, cause.Reason);
 
         // A session can have 100,000 leases, so only the loss of the session itself is logged.
         if (cause != LossCause.Session)
@@ -101,7 +101,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     public void OnReleased(LockEntry entry, bool wasHeld)
     {
-        metrics.Released(entry.Kind, wasHeld ? LockResults.Released : LockResults.NotOurs);
+        metrics.RecordRelease(entry.Kind, wasHeld ? LockResults.Released : LockResults.NotOurs);
         logger.Released(entry.Keys.Name, entry.Id, wasHeld);
         CountReleased();
     }
@@ -109,13 +109,13 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// <summary>Counts an entry as released after another entry has replaced it, for example in an upgrade.</summary>
     public void OnReplaced(LockEntry entry)
     {
-        metrics.Released(entry.Kind, LockResults.Exchanged);
+        metrics.RecordRelease(entry.Kind, LockResults.Exchanged);
         CountReleased();
     }
 
     public void OnReleaseFailed(LockEntry entry, StoreFailure failure)
     {
-        metrics.Released(entry.Kind, LockResults.Unavailable);
+        metrics.RecordRelease(entry.Kind, LockResults.Unavailable);
         logger.ReleaseUnavailable(entry.Keys.Name, entry.Id, failure.Message);
         CountReleased();
     }

@@ -186,12 +186,12 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         if (!await _owner.PinAsync(this, ttl).ConfigureAwait(false))
         {
             Lose(LossCause.Rejected);
-            Host.Metrics.Renewed(Kind, LockResults.Refused);
+            Host.Metrics.RecordRenewal(Kind, LockResults.Refused);
             return false;
         }
 
         OnRenewed(sent, ttl);
-        Host.Metrics.Renewed(Kind, LockResults.Renewed);
+        Host.Metrics.RecordRenewal(Kind, LockResults.Renewed);
         return true;
     }
 
@@ -290,7 +290,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
             return;
         if (reply == 1)
         {
-            Host.Metrics.Renewed(Kind, LockResults.Renewed);
+            Host.Metrics.RecordRenewal(Kind, LockResults.Renewed);
             OnRenewed(_owner.Renewals.SentAt(this), _renewalTtl);
         }
         else if (_isBeingReplaced)
@@ -299,7 +299,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         }
         else
         {
-            Host.Metrics.Renewed(Kind, LockResults.Refused);
+            Host.Metrics.RecordRenewal(Kind, LockResults.Refused);
             Lose(LossCause.Rejected);
             return;
         }
@@ -309,7 +309,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
 
     public override void OnFailure(StoreFailure failure)
     {
-        Host.Metrics.Renewed(Kind, LockResults.Unavailable);
+        Host.Metrics.RecordRenewal(Kind, LockResults.Unavailable);
         if (HasEnded)
             return;
 

@@ -182,12 +182,12 @@ internal class RedisLease : LockLease, IBackgroundReleasable
         try
         {
             var wasHeld = await BlockedThread.Relay(released.Task).ConfigureAwait(false);
-            span.Activity.Ended(wasHeld ? LockResults.Released : LockResults.NotOurs);
+            span.Activity.SetResult(wasHeld ? LockResults.Released : LockResults.NotOurs);
             result.SetResult(wasHeld);
         }
         catch (LockUnavailableException failure)
         {
-            span.Activity.Failed(LockResults.Unavailable, failure);
+            span.Activity.SetFailed(LockResults.Unavailable, failure);
             result.SetException(failure);
             _ = result.Task.Exception; // Marks the exception as observed, because the holder might not await the task.
         }

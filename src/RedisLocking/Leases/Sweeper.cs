@@ -121,7 +121,7 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
             }
 
             _isDeleted = true;
-            Host.Metrics.Swept();
+            Host.Metrics.RecordSweep();
             Host.Logger.Swept(leaseId);
             return true;
         }

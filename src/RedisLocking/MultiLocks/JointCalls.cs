@@ -114,7 +114,7 @@ internal sealed class JointCalls(
         var rejected = participants[failedPosition - 1];
         if (number < 0)
         {
-            rejected.LockCoordinator.OnFailure(ServerErrors.OfLayout((string)reply[2]!), deadline);
+            rejected.LockCoordinator.OnFailure(ServerErrors.FromScriptError((string)reply[2]!), deadline);
             Withdraw(participants.Where(participant => participant != rejected));
             return null;
         }

@@ -96,6 +96,6 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
         var wasNeverPromoted = Field("master_replid2")?.Trim('0') == "";
         return isOldEnough && wasNeverFlushed && Field("evicted_keys") == "0" && wasNeverPromoted;
 
-        string? Field(string name) => ServerQuestion.Field(info, name);
+        string? Field(string name) => ServerQuery.GetField(info, name);
     }
 }

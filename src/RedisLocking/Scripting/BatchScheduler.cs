@@ -175,7 +175,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
 
     private bool ShouldDispatch_NeedsGate(TimeSpan now)
     {
-        if (!cluster.IsKnownToBeNoCluster)
+        if (!cluster.IsKnownToBeStandalone)
             return cluster.IsKnownToBeCluster || _dispatchesInFlight < MaxInFlightUntilProbed;
         return _dispatchesInFlight < maxInFlight
             && (_callsInFlight < MinInFlight || WaitingCount_NeedsGate() >= Math.Min(_callsInFlight, FullBatch) || now - _lastDispatch >= MaxDelay);

@@ -18,7 +18,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var now = runner.Clock.Now;
         runner.ThrowIfLate(now, batch.Deadline);
         if (!script.InBackground)
-            multiplexer = runner.Connection.ForThisThread(multiplexer);
+            multiplexer = runner.Connection.SelectClient(multiplexer);
 
         // Use the native command only for a single lock. For multiple locks, one script call is cheaper than one command per lock.
         if (script.Script.IsDeleteIfEqual && runner.Delete is { IsAvailable: true } delete && batch.OnlyCall is { IsProbablyUnmarked: true } only)
@@ -67,14 +67,14 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         }
         catch (Exception error) when (!cluster && ServerErrors.IsCrossSlot(error))
         {
-            runner.Connection.Cluster.Learn(isCluster: true);
+            runner.Connection.Cluster.SetResult(isCluster: true);
             throw StoreFailure.SlotsChanged();
         }
     }
 
     /// <summary>Returns whether the error means that the script had no effect and that the runner can resolve the cause.</summary>
     private bool CanRetry(Exception error) =>
-        ServerErrors.IsUnknownScript(error) || ServerErrors.IsPassing(error) || ServerErrors.AsksForIdentity(error) || script.Script.NeedsFlag(error.Message);
+        ServerErrors.IsUnknownScript(error) || ServerErrors.IsTransient(error) || ServerErrors.NeedsServerIdentity(error) || script.Script.NeedsFlag(error.Message);
 
     // Copy the keys and arguments. If the runner times out, the client might still send the call after the batch was reused for other calls.
     private Task<RedisResult> SendThroughRunnerAsync(ScriptBatch batch, bool cluster)

@@ -54,7 +54,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
 
         if (abandoned is not null)
         {
-            _runner.Connection.OnUnanswered();
+            _runner.Connection.OnNoReply();
             foreach (var batch in abandoned)
                 batch.Fail(_runner.CreateTimeoutFailure(mayHaveRun: true));
         }
@@ -129,7 +129,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     private void Start(ScriptBatch batch)
     {
         if (batch.OnlyCall?.Keys.IsMeasured != false)
-            _metrics.Shared(_script.Script.Operation, batch.Count);
+            _metrics.RecordBatchSize(_script.Script.Operation, batch.Count);
         batch.ReplyAwaiter = _sender.SendAsync(batch).ConfigureAwait(false).GetAwaiter();
     }
 
@@ -146,7 +146,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         {
             failure = ServerErrors.ToFailure(error, _script.Script);
             if (failure.MayHaveRun)
-                _runner.Connection.OnUnanswered();
+                _runner.Connection.OnNoReply();
         }
 
         List<BatchedCall>? late = null;

@@ -63,7 +63,7 @@ internal sealed class NativeDelete(KeySpace keys)
                 return true;
             _callsToSkip = SkipCountAfterMiss;
         }
-        catch (Exception error) when (ServerErrors.IsPassing(error))
+        catch (Exception error) when (ServerErrors.IsTransient(error))
         {
             // Fall back to the script, which is retried until a server runs it.
         }
@@ -84,7 +84,7 @@ internal sealed class NativeDelete(KeySpace keys)
             _needsProbe = false;
             _command = await FindAsync(client).ConfigureAwait(false);
         }
-        catch (Exception error) when (!ServerErrors.IsPassing(error))
+        catch (Exception error) when (!ServerErrors.IsTransient(error))
         {
             // Some proxies close the connection when they receive an unknown command. Each reconnection would then trigger another probe.
             canProbeAgain = !ServerErrors.ToFailure(error).MayHaveRun || _commandsWithReply.Contains(_lastCommand);

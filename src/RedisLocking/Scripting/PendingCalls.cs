@@ -43,7 +43,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
 
         var batch = _pool.TryPop(out var pooled) ? pooled : new ScriptBatch(queue, this, script);
         batch.Add(first);
-        if (!goesAlone && cluster.IsKnownToBeNoCluster)
+        if (!goesAlone && cluster.IsKnownToBeStandalone)
             _waiting.FillUp(batch);
         _inFlight.Add(batch);
         return batch;

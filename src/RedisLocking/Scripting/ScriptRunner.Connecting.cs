@@ -66,7 +66,7 @@ internal sealed partial class ScriptRunner
                     ?? "there is no connection to Redis yet (check the address, or increase OperationDeadline if connecting is slow)";
                 throw new StoreFailure(diagnosis, mayHaveRun: false, error);
             }
-            catch (Exception error) when (ServerErrors.IsPassing(error))
+            catch (Exception error) when (ServerErrors.IsTransient(error))
             {
                 reason = HandleTransientError(error);
                 LastTransientError = reason;

@@ -86,21 +86,21 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
                 OnReplyReceived();
                 return reply;
             }
-            catch (Exception error) when (ServerErrors.IsPassing(error))
+            catch (Exception error) when (ServerErrors.IsTransient(error))
             {
                 transientError = HandleTransientError(error, script);
                 LastTransientError = transientError;
             }
             catch (Exception error) when (!wasCluster && ServerErrors.IsCrossSlot(error))
             {
-                connection.Cluster.Learn(isCluster: true);
+                connection.Cluster.SetResult(isCluster: true);
                 continue;
             }
             catch (Exception error)
             {
                 var failure = ServerErrors.ToFailure(error, script);
                 if (failure.MayHaveRun)
-                    connection.OnUnanswered();
+                    connection.OnNoReply();
 
                 // A broken client fails every call immediately, so callers that retry would spin without this pause.
                 if (failure.MayHaveRun && error is not (RedisException or TimeoutException))
@@ -147,7 +147,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     }
 
     public StoreFailure CreateTimeoutFailure(bool mayHaveRun) =>
-        new(LastTransientError ?? connection.Diagnosis ?? ServerErrors.NoAnswer, mayHaveRun, innerException: null);
+        new(LastTransientError ?? connection.Diagnosis ?? ServerErrors.TimeoutReason, mayHaveRun, innerException: null);
 
     /// <summary>Called when a script has returned a reply.</summary>
     public void OnReplyReceived() => LastTransientError = null;
@@ -155,15 +155,15 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     private Task<RedisResult> SendFromThisThreadAsync(
         IConnectionMultiplexer first, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
     {
-        var client = connection.ForThisThread(first);
+        var client = connection.SelectClient(first);
         var reply = SendAsync(client, script, keys, arguments, deadline);
 
         // Send a leave through both clients, so that the waiter's next call can't overtake it and find the old queue entry, regardless of which
         // client sends that call. A leave is idempotent.
-        if (connection.Spare is not { HasReplaced: true } spare || !script.IsLeave)
+        if (connection.Spare is not { WasRequested: true } spare || !script.IsLeave)
             return reply;
 
-        var other = client == first ? spare.Replacing(first) : first;
+        var other = client == first ? spare.FindSubstitute(first) : first;
         return other is null ? reply : CombineLeavesAsync(reply, SendAsync(other, script, keys, arguments, deadline));
     }
 
@@ -210,7 +210,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
             return await Identity.RunAsync(
                 multiplexer, keys[0], arguments, all => EvaluateAsync(multiplexer, script, keys, all, deadline), deadline).ConfigureAwait(false);
         }
-        catch (RedisServerException error) when (connection.Cluster.IsKnownToBeCluster && ServerErrors.HeldOffFor(error.Message) is { } remaining)
+        catch (RedisServerException error) when (connection.Cluster.IsKnownToBeCluster && ServerErrors.FindRemainingHoldOff(error.Message) is { } remaining)
         {
             OnSlotHeldOff?.Invoke(remaining);
             throw;
@@ -252,9 +252,9 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
 
     private string HandleTransientError(Exception error, RedisScript? script = null)
     {
-        if (ServerErrors.IsElsewhere(error))
-            connection.LookForPrimary();
-        return connection.Diagnosis ?? ServerErrors.Explain(error, script);
+        if (ServerErrors.IsWrongServer(error))
+            connection.SearchForPrimary();
+        return connection.Diagnosis ?? ServerErrors.Describe(error, script);
     }
 
     private async Task PauseAsync(Task change, TimeSpan deadline)

@@ -13,15 +13,15 @@ internal static partial class ServerErrors
 {
     // The error prefixes of the library's scripts. After a LOCK prefix, the message completes a sentence that starts with the lock's name.
     // After LAYOUT, which reports an unexpected value in any other key, the message is a whole sentence.
-    private const string OfLock = "LOCK ";
-    private const string OtherKind = "LOCK KIND ";
-    private const string HeldOff = "HELDOFF ";
-    private const string OfSession = "SESSION ";
-    private const string Layout = "LAYOUT ";
-    private const string Identify = "IDENTIFY ";
+    private const string LockPrefix = "LOCK ";
+    private const string OtherKindPrefix = "LOCK KIND ";
+    private const string HoldOffPrefix = "HELDOFF ";
+    private const string SessionPrefix = "SESSION ";
+    private const string LayoutPrefix = "LAYOUT ";
+    private const string IdentifyPrefix = "IDENTIFY ";
 
     // The script was sent to a server that cannot run it.
-    private static readonly string[] ElsewhereCodes = ["READONLY ", "MASTERDOWN ", "NOREPLICAS ", "CLUSTERDOWN ", "MOVED ", "ASK "];
+    private static readonly string[] WrongServerCodes = ["READONLY ", "MASTERDOWN ", "NOREPLICAS ", "CLUSTERDOWN ", "MOVED ", "ASK "];
 
     // The server will accept the script later. LOADING must not start a search for the primary: the client sends PING during the search, and
     // closes the connection if the reply is LOADING.
@@ -39,7 +39,7 @@ internal static partial class ServerErrors
     private static readonly string[] NoSuchCommand = [NotInScripts, "unknown command", "unknown subcommand", "unknown Redis command"];
 
     // The client's message for a node that it still treats as a replica, although another node has just reported it as the owner of the slot.
-    private const string ForPrimaries = "Command cannot be issued to a ";
+    private const string PrimaryOnlyCommand = "Command cannot be issued to a ";
 
     // A library-managed client is disposed only after it has been replaced, so the next call succeeds.
     private const string DisposedClient =
@@ -47,9 +47,9 @@ internal static partial class ServerErrors
         + "Alternatively, set ConnectionString so that RedisLocking creates a separate client";
 
     /// <summary>Gets the reason why a call has no reply at its deadline.</summary>
-    public static string NoAnswer => ThreadPoolProbe.Starvation ?? "Redis did not respond in time";
+    public static string TimeoutReason => ThreadPoolProbe.Starvation ?? "Redis did not respond in time";
 
-    public static bool IsUnknownScript(Exception error) => error is RedisServerException && Begins(error, "NOSCRIPT");
+    public static bool IsUnknownScript(Exception error) => error is RedisServerException && HasPrefix(error, "NOSCRIPT");
 
     /// <summary>
     /// Determines whether the server rejected a call because its keys are in multiple hash slots. The client's own check is ignored, because it
@@ -60,18 +60,18 @@ internal static partial class ServerErrors
     public static bool IsMissingPermission(Exception error) => error is RedisServerException && IsMissingPermission(error.Message);
 
     /// <summary>Determines whether the server disallows a command for this user, in scripts, or entirely.</summary>
-    public static bool IsRefusedCommand(string error) =>
-        IsMissingPermission(error) || NoSuchCommand.Any(words => error.Contains(words, StringComparison.OrdinalIgnoreCase));
+    public static bool IsRejectedCommand(string error) =>
+        IsMissingPermission(error) || NoSuchCommand.Any(phrase => error.Contains(phrase, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Determines whether the server rejected a key because it isn't in the script's KEYS.</summary>
     public static bool IsUndeclaredKey(string error) => error.Contains("accessing undeclared key", StringComparison.Ordinal);
 
     /// <summary>Determines whether a script isn't allowed to call <c>INFO</c> and needs the result from its caller. It has changed nothing.</summary>
-    public static bool AsksForIdentity(Exception error) => error is RedisServerException && Begins(error, Identify);
+    public static bool NeedsServerIdentity(Exception error) => error is RedisServerException && HasPrefix(error, IdentifyPrefix);
 
     /// <summary>Returns the remaining restart hold-off of the server, or null if the error has a different cause.</summary>
-    public static TimeSpan? HeldOffFor(string error) =>
-        error.StartsWith(HeldOff, StringComparison.Ordinal) && long.TryParse(error.AsSpan(HeldOff.Length), CultureInfo.InvariantCulture, out var milliseconds)
+    public static TimeSpan? FindRemainingHoldOff(string error) =>
+        error.StartsWith(HoldOffPrefix, StringComparison.Ordinal) && long.TryParse(error.AsSpan(HoldOffPrefix.Length), CultureInfo.InvariantCulture, out var milliseconds)
             ? TimeSpan.FromMilliseconds(milliseconds)
             : null;
 
@@ -79,16 +79,16 @@ internal static partial class ServerErrors
     /// Determines whether the script didn't run but might succeed soon: the server is busy, is loading its data, is moving a slot or isn't a
     /// primary, or there is no connection.
     /// </summary>
-    public static bool IsPassing(Exception error) =>
-        IsElsewhere(error) || (error is RedisServerException && BusyCodes.Any(code => Says(error, code)));
+    public static bool IsTransient(Exception error) =>
+        IsWrongServer(error) || (error is RedisServerException && BusyCodes.Any(code => HasErrorCode(error, code)));
 
     /// <summary>Determines whether the script didn't run but might succeed on another server that was promoted or now owns the slot.</summary>
-    public static bool IsElsewhere(Exception error) => error switch
+    public static bool IsWrongServer(Exception error) => error switch
     {
-        RedisServerException => ElsewhereCodes.Any(code => Says(error, code)) || IsUnfollowedRedirect(error),
+        RedisServerException => WrongServerCodes.Any(code => HasErrorCode(error, code)) || IsUnfollowedRedirect(error),
         NoPrimaryException => true,
-        RedisCommandException => Begins(error, ForPrimaries),
-        RedisConnectionException { InnerException: RedisCommandException refused } => Begins(refused, ForPrimaries),
+        RedisCommandException => HasPrefix(error, PrimaryOnlyCommand),
+        RedisConnectionException { InnerException: RedisCommandException inner } => HasPrefix(inner, PrimaryOnlyCommand),
         RedisConnectionException { FailureType: ConnectionFailureType.UnableToResolvePhysicalConnection } => true,
         RedisConnectionException { FailureType: ConnectionFailureType.UnableToConnect } => IsUnfollowedRedirect(error),
         _ => false,
@@ -102,52 +102,52 @@ internal static partial class ServerErrors
     {
         StoreFailure failure => failure,
         NoPrimaryException => new StoreFailure(error.Message, mayHaveRun: false, error),
-        RedisServerException => new StoreFailure(Explain(error, script), mayHaveRun: false, error)
+        RedisServerException => new StoreFailure(Describe(error, script), mayHaveRun: false, error)
         {
-            LockProblem = RestOfLock(error.Message),
-            IsOtherKind = Begins(error, OtherKind),
-            IsSessionOver = Begins(error, OfSession),
-            IsPermanent = !IsPassing(error),
+            LockProblem = FindLockProblem(error.Message),
+            IsOtherKind = HasPrefix(error, OtherKindPrefix),
+            IsSessionOver = HasPrefix(error, SessionPrefix),
+            IsPermanent = !IsTransient(error),
         },
-        RedisCommandException => new StoreFailure(Explain(error), mayHaveRun: false, error) { IsPermanent = !IsPassing(error) },
-        TimeoutException => new StoreFailure(NoAnswer, mayHaveRun: true, error),
+        RedisCommandException => new StoreFailure(Describe(error), mayHaveRun: false, error) { IsPermanent = !IsTransient(error) },
+        TimeoutException => new StoreFailure(TimeoutReason, mayHaveRun: true, error),
         ObjectDisposedException { Source: "StackExchange.Redis" } => new StoreFailure(DisposedClient, mayHaveRun: true, error),
         _ => new StoreFailure($"the connection to Redis broke before the reply ({error.Message})", mayHaveRun: true, error),
     };
 
     /// <summary>Creates the failure for an error that a script returned as part of its reply.</summary>
-    public static StoreFailure OfLayout(string error, RedisScript? script = null) =>
-        new(Explain(error, script), mayHaveRun: false, innerException: null)
+    public static StoreFailure FromScriptError(string error, RedisScript? script = null) =>
+        new(Describe(error, script), mayHaveRun: false, innerException: null)
         {
-            LockProblem = RestOfLock(error),
-            IsOtherKind = error.StartsWith(OtherKind, StringComparison.Ordinal),
+            LockProblem = FindLockProblem(error),
+            IsOtherKind = error.StartsWith(OtherKindPrefix, StringComparison.Ordinal),
             IsPermanent = true,
         };
 
     /// <summary>Describes an error, with advice if there is any. Script line numbers are translated to their source files.</summary>
-    public static string Explain(Exception error, RedisScript? script = null) => error switch
+    public static string Describe(Exception error, RedisScript? script = null) => error switch
     {
         NoPrimaryException => error.Message,
         RedisCommandException => $"the Redis client rejected the call ({error.Message})",
-        RedisConnectionException => $"there is no connection to Redis ({ExplainConnection(error.Message)})",
-        _ => Explain(error.Message, script),
+        RedisConnectionException => $"there is no connection to Redis ({DescribeConnectionError(error.Message)})",
+        _ => Describe(error.Message, script),
     };
 
     // "redislock doctor" matches phrases of these messages. See its TrialFailure and FailoverTrials classes.
-    private static string Explain(string error, RedisScript? script = null)
+    private static string Describe(string error, RedisScript? script = null)
     {
-        if (error.StartsWith(Layout, StringComparison.Ordinal))
-            return error[Layout.Length..];
-        if (HeldOffFor(error) is { } remaining)
+        if (error.StartsWith(LayoutPrefix, StringComparison.Ordinal))
+            return error[LayoutPrefix.Length..];
+        if (FindRemainingHoldOff(error) is { } remaining)
         {
             var seconds = remaining.TotalSeconds.ToString("0.0", CultureInfo.InvariantCulture);
             return $"the server was started, emptied or promoted, and grants nothing for another {seconds} s, "
                 + "because previous holders might still use their locks";
         }
 
-        if (error.StartsWith(OfSession, StringComparison.Ordinal))
-            return "the session " + error[OfSession.Length..];
-        if (RestOfLock(error) is { } rest)
+        if (error.StartsWith(SessionPrefix, StringComparison.Ordinal))
+            return "the session " + error[SessionPrefix.Length..];
+        if (FindLockProblem(error) is { } rest)
             return "the lock " + rest;
 
         var advice = FindAdvice(error);
@@ -184,14 +184,14 @@ internal static partial class ServerErrors
     }
 
     // Removes the details about buffers and thread counts that the client appends to its message.
-    private static string ExplainConnection(string error)
+    private static string DescribeConnectionError(string error)
     {
         if (error.Contains("NOAUTH", StringComparison.Ordinal) || error.Contains("WRONGPASS", StringComparison.Ordinal))
-            return Explain(ClientDetails().Replace(error, ""));
+            return Describe(ClientDetails().Replace(error, ""));
 
         var text = error[(error.IndexOf(';', StringComparison.Ordinal) + 1)..].Trim();
         if (IsMissingPermission(error))
-            return RefusedLogin.RefusedHandshake;
+            return LoginFailure.HandshakeRejected;
 
         // At maxclients, Redis sends an error and closes the connection. The client often reports only that the socket was closed.
         var wasClosed = error.Contains(nameof(ConnectionFailureType.SocketClosed), StringComparison.Ordinal);
@@ -201,23 +201,23 @@ internal static partial class ServerErrors
         return $"{ClientDetails().Replace(text, "")}; {advice}";
     }
 
-    private static bool IsMissingPermission(string error) => MissingPermission.Any(words => error.Contains(words, StringComparison.Ordinal));
+    private static bool IsMissingPermission(string error) => MissingPermission.Any(phrase => error.Contains(phrase, StringComparison.Ordinal));
 
-    private static string? RestOfLock(string error)
+    private static string? FindLockProblem(string error)
     {
-        if (error.StartsWith(OtherKind, StringComparison.Ordinal))
-            return error[OtherKind.Length..];
-        return error.StartsWith(OfLock, StringComparison.Ordinal) ? error[OfLock.Length..] : null;
+        if (error.StartsWith(OtherKindPrefix, StringComparison.Ordinal))
+            return error[OtherKindPrefix.Length..];
+        return error.StartsWith(LockPrefix, StringComparison.Ordinal) ? error[LockPrefix.Length..] : null;
     }
 
-    private static bool IsUnfollowedRedirect(Exception error) => UnfollowedRedirects.Any(words => Begins(error, words));
+    private static bool IsUnfollowedRedirect(Exception error) => UnfollowedRedirects.Any(phrase => HasPrefix(error, phrase));
 
-    private static bool Begins(Exception error, string code) => error.Message.StartsWith(code, StringComparison.Ordinal);
+    private static bool HasPrefix(Exception error, string code) => error.Message.StartsWith(code, StringComparison.Ordinal);
 
     // Before version 7, Redis prefixes a command's error with its location in the script, in different formats for redis.call and redis.pcall.
-    private static bool Says(Exception error, string code) =>
-        Begins(error, code)
-        || ((Begins(error, "ERR Error running script") || Begins(error, "@user_script: ")) && error.Message.Contains(": -" + code, StringComparison.Ordinal));
+    private static bool HasErrorCode(Exception error, string code) =>
+        HasPrefix(error, code)
+        || ((HasPrefix(error, "ERR Error running script") || HasPrefix(error, "@user_script: ")) && error.Message.Contains(": -" + code, StringComparison.Ordinal));
 
     // Lua writes "user_script:12". Redis writes "@user_script:12", and before version 7 also "@user_script: 12".
     [GeneratedRegex(@"@?user_script: ?(?<line>[0-9]{1,6})\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]

@@ -41,7 +41,7 @@ internal sealed class ServerIdentity
             if (!_isReadByClient)
                 return await send(arguments).ConfigureAwait(false);
         }
-        catch (RedisServerException error) when (ServerErrors.AsksForIdentity(error))
+        catch (RedisServerException error) when (ServerErrors.NeedsServerIdentity(error))
         {
             _isReadByClient = true;
         }

@@ -18,9 +18,9 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
     {
         // A Redis user without permission for the probe keys might still be allowed to make the real calls. If the server has hash slots, it rejects
         // the first of those calls.
-        if (ClientView.KnowsCluster(client))
+        if (ClientView.RecognizesCluster(client))
         {
-            cluster.Learn(isCluster: true);
+            cluster.SetResult(isCluster: true);
             return client;
         }
 
@@ -28,11 +28,11 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
         if (hasSlots)
         {
             var needsEqualTags = await RejectsAsync(client, keys.InOneSlot).ConfigureAwait(false) ?? false;
-            cluster.Learn(isCluster: true, needsEqualTags);
+            cluster.SetResult(isCluster: true, needsEqualTags);
         }
         else
         {
-            cluster.Learn(isCluster: false);
+            cluster.SetResult(isCluster: false);
         }
 
         return client;
@@ -44,7 +44,7 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
     public void Refresh(IConnectionMultiplexer client)
     {
         // Run one probe at a time, so that the result from a previous server can't overwrite the result from a later one.
-        if (cluster.HasQuestion && !Interlocked.Exchange(ref _isRefreshing, true))
+        if (cluster.IsRefreshRequested && !Interlocked.Exchange(ref _isRefreshing, true))
             _ = RefreshAsync(client);
     }
 
@@ -52,14 +52,14 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
     {
         try
         {
-            if (cluster.TakeQuestion() && (cluster.IsKnownToBeCluster || ClientView.KnowsCluster(client)))
+            if (cluster.TakeRefreshRequest() && (cluster.IsKnownToBeCluster || ClientView.RecognizesCluster(client)))
                 await ProbeAsync(client).ConfigureAwait(false);
         }
         catch (Exception error)
         {
             // Keep the previous result. After a permanent error, only the next connection change triggers another probe.
             if (!ServerErrors.ToFailure(error).IsPermanent)
-                cluster.AskAgain();
+                cluster.RequestRefresh();
         }
         finally
         {

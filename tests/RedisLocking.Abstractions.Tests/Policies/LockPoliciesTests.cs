@@ -8,7 +8,7 @@ public sealed class LockPoliciesTests
     private readonly LockPolicies _policies = new LockPolicies().Add("patient", Patient).Add("Patient", new LockPolicy());
 
     [Fact]
-    public void Get_Name_IsThatPolicyAndCaseMatters()
+    public void Get_Name_IsCaseSensitive()
     {
         _policies.Get("patient").ShouldBeSameAs(Patient);
         _policies.Get("Patient").ShouldNotBe(Patient);
@@ -16,7 +16,7 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void Get_NoName_IsTheDefault()
+    public void Get_NullName_ReturnsDefaultPolicy()
     {
         _policies.Get(null).ShouldBe(new LockPolicy());
         _policies.Default = Patient;
@@ -24,7 +24,7 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void A_policy_that_names_its_default_equals_one_that_does_not()
+    public void Setting_a_default_value_explicitly_does_not_affect_policy_equality()
     {
         var named = new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Reject };
 
@@ -33,7 +33,7 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void Get_UnknownName_ListsThoseThatThereAre()
+    public void Get_UnknownName_ThrowsAndListsRegisteredPolicies()
     {
         Should.Throw<ArgumentException>(() => _policies.Get("PATIENT")).Message
             .ShouldStartWith("There is no lock policy 'PATIENT'. Use one of the registered policies ('Patient', 'patient')");
@@ -41,7 +41,7 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void Add_NameThatIsTakenOrEmpty_Throws()
+    public void Add_DuplicateOrEmptyName_Throws()
     {
         Should.Throw<ArgumentException>(() => _policies.Add("patient", new LockPolicy())).Message.ShouldStartWith("A lock policy 'patient' already exists.");
         Should.Throw<ArgumentException>(() => _policies.Add(" ", new LockPolicy()));
@@ -50,7 +50,7 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void For_Attribute_TakesItsPolicy()
+    public void For_Attribute_ReturnsItsNamedPolicy()
     {
         _policies.For(new LockedAttribute("a")).ShouldBeSameAs(_policies.Default);
         _policies.For(new LockedAttribute("a") { Policy = "patient" }).ShouldBeSameAs(Patient);
@@ -58,7 +58,7 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void For_AttributeWithItsOwnWaitAndTtl_PutsThemInPlaceOfThePolicys()
+    public void For_AttributeWithWaitOrTtl_OverridesPolicy()
     {
         _policies.For(new LockedAttribute("a") { Policy = "patient", WaitMilliseconds = 0 }).ShouldBe(Patient with { Wait = TimeSpan.Zero });
         _policies.For(new LockedAttribute("a") { Policy = "patient", WaitMilliseconds = -1 }).Wait.ShouldBe(Timeout.InfiniteTimeSpan);
@@ -69,7 +69,7 @@ public sealed class LockPoliciesTests
     [InlineData(-2, 1000, "WaitMilliseconds of [Locked] must be 0 or more, or -1 to wait until the lock is free; it is -2.")]
     [InlineData(0, 99, "TtlMilliseconds of [Locked] must be between 100 (100 ms) and 86,400,000 (24 h); it is 99.")]
     [InlineData(0, 86_400_001, "TtlMilliseconds of [Locked] must be between 100 (100 ms) and 86,400,000 (24 h); it is 86400001.")]
-    public void For_AttributeOutOfRange_NamesItsProperty(int wait, int ttl, string message)
+    public void For_AttributeOutOfRange_ThrowsWithPropertyName(int wait, int ttl, string message)
     {
         var attribute = new LockedAttribute("a") { WaitMilliseconds = wait, TtlMilliseconds = ttl };
 
@@ -77,7 +77,7 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void For_AttributeWithItsOwnMinHold_PutsItInPlaceOfThePolicys()
+    public void For_AttributeWithMinHold_OverridesPolicy()
     {
         _policies.Add("once", new LockPolicy { MinHold = TimeSpan.FromSeconds(2) });
 
@@ -88,12 +88,12 @@ public sealed class LockPoliciesTests
     [Theory]
     [InlineData(-1)]
     [InlineData(86_400_001)]
-    public void For_MinHoldOutOfRange_NamesItsProperty(int minHold) =>
+    public void For_MinHoldOutOfRange_ThrowsWithPropertyName(int minHold) =>
         Should.Throw<ArgumentException>(() => _policies.For(new LockedAttribute("a") { MinHoldMilliseconds = minHold }))
             .Message.ShouldBe($"MinHoldMilliseconds of [Locked] must be between 0 and 86,400,000 (24 h); it is {minHold}.");
 
     [Fact]
-    public void For_AttributeWithItsOwnModeOrPermits_PutsThemInPlaceOfThePolicys()
+    public void For_AttributeWithModeOrPermits_OverridesPolicy()
     {
         _policies.Add("reads", new LockPolicy { Mode = LockMode.Read }).Add("five", new LockPolicy { Permits = 5 });
 
@@ -105,7 +105,7 @@ public sealed class LockPoliciesTests
         _policies.For(new LockedAttribute("a") { Policy = "five", WaitMilliseconds = 5 }).Permits.ShouldBe(5);
     }
 
-    public static TheoryData<LockedAttribute, string> WrongKinds => new()
+    public static TheoryData<LockedAttribute, string> InvalidModesAndPermits => new()
     {
         { new LockedAttribute("a") { Permits = -1 }, "Permits of [Locked] must be 1 to 1,000,000, or 0 for no semaphore; it is -1." },
         { new LockedAttribute("a") { Permits = 1_000_001 }, "Permits of [Locked] must be 1 to 1,000,000, or 0 for no semaphore; it is 1000001." },
@@ -115,8 +115,8 @@ public sealed class LockPoliciesTests
     };
 
     [Theory]
-    [MemberData(nameof(WrongKinds), DisableDiscoveryEnumeration = true)]
-    public void For_AttributeWithAKindThatCannotBe_SaysSo(LockedAttribute attribute, string message)
+    [MemberData(nameof(InvalidModesAndPermits), DisableDiscoveryEnumeration = true)]
+    public void For_InvalidModeOrPermits_Throws(LockedAttribute attribute, string message)
     {
         _policies.Add("five", new LockPolicy { Permits = 5 });
 

@@ -4,7 +4,7 @@ namespace RedisLocking.Abstractions.Tests.Policies;
 public sealed class LockPolicyTests
 {
     [Fact]
-    public void Defaults_AreThoseOfTheDocumentation()
+    public void Policy_Defaults_MatchDocumentation()
     {
         var policy = new LockPolicy();
 
@@ -20,7 +20,7 @@ public sealed class LockPolicyTests
     }
 
     [Fact]
-    public void Lease_OfAPolicy_IsWhatAProviderTakes()
+    public void Lease_PolicyWithTtlAndMaxHold_ReturnsMatchingOptions()
     {
         var policy = new LockPolicy { Ttl = TimeSpan.FromSeconds(5), MaxHold = TimeSpan.FromMinutes(1) };
 
@@ -47,11 +47,11 @@ public sealed class LockPolicyTests
 
     [Theory]
     [MemberData(nameof(OutOfRange), DisableDiscoveryEnumeration = true)]
-    public void Option_OutOfItsRange_IsNamed(string message, Action make) =>
+    public void Option_OutOfRange_ThrowsWithOptionName(string message, Action make) =>
         Should.Throw<ArgumentOutOfRangeException>(make).Message.ShouldStartWith(message);
 
     [Fact]
-    public void Mode_WithPermits_IsRefusedInWhateverOrder()
+    public void Mode_WithPermits_ThrowsInEitherOrder()
     {
         const string message = "Mode (Read) and Permits (5) exclude each other: a semaphore has neither readers nor writers.";
 

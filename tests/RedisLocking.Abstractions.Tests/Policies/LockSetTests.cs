@@ -17,18 +17,18 @@ public sealed class LockSetTests : IDisposable
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task TryAcquire_OneName_IsThatLocksOwnLease()
+    public async Task TryAcquire_OneName_ReturnsSingleLease()
     {
         var attempt = await Set().TryAcquireAsync(["a"], default);
 
-        attempt.Refused.ShouldBeNull();
+        attempt.ConflictingName.ShouldBeNull();
         attempt.Lease.ShouldNotBeNull().Name.ShouldBe("a");
         attempt.Lease.Parts.ShouldBeEmpty();
         (await Set().TryAcquireAsync(["a"], default)).ShouldBe(new LockSetAttempt(null, "a"));
     }
 
     [Fact]
-    public async Task TryAcquire_SeveralNames_IsOneLeaseNamedAfterTheFirstWritten()
+    public async Task TryAcquire_MultipleNames_ReturnsJointLeaseWithFirstName()
     {
         var lease = (await Set().TryAcquireAsync(Both, default)).Lease.ShouldNotBeNull();
 
@@ -38,14 +38,14 @@ public sealed class LockSetTests : IDisposable
     }
 
     [Fact]
-    public async Task TryAcquire_OneNameTwice_TakesItOnce()
+    public async Task TryAcquire_DuplicateName_AcquiresItOnce()
     {
         (await Set().TryAcquireAsync(["a", "a"], default)).Lease.ShouldNotBeNull().Parts.ShouldBeEmpty();
         (await Set().TryAcquireAsync(["c", "b", "c"], default)).Lease.ShouldNotBeNull().Parts.Select(part => part.Name.Value).ShouldBe(["c", "b"]);
     }
 
     [Fact]
-    public async Task TryAcquire_OneOfThemHeld_HoldsNoneAndNamesIt()
+    public async Task TryAcquire_OneLockHeld_AcquiresNoneAndReturnsItsName()
     {
         await using var held = await _locks.Mutex("b").TryAcquireAsync();
 
@@ -56,7 +56,7 @@ public sealed class LockSetTests : IDisposable
     }
 
     [Fact]
-    public async Task TryAcquire_SeveralHeld_WaitsAsLongAsThePolicySays()
+    public async Task TryAcquire_LockHeld_WaitsForPolicyWaitTime()
     {
         await using var held = await _locks.Mutex("b").AcquireAsync(TimeSpan.Zero);
         var waiting = Set(new LockPolicy { Wait = TimeSpan.FromSeconds(10) }).TryAcquireAsync(Both, default).AsTask();
@@ -65,11 +65,11 @@ public sealed class LockSetTests : IDisposable
         waiting.IsCompleted.ShouldBeFalse();
         _time.Advance(TimeSpan.FromSeconds(0.1));
 
-        (await waiting.WithPatience()).Refused.ShouldBe("b");
+        (await waiting.WithTestTimeout()).ConflictingName.ShouldBe("b");
     }
 
     [Fact]
-    public async Task TryAcquire_StoreFails_IsNoConflict()
+    public async Task TryAcquire_StoreUnavailable_Throws()
     {
         var failing = Substitute.For<ILockProvider>();
         failing.AllOf(Arg.Any<IReadOnlyList<IDistributedLock>>()).Returns(_ => throw new LockUnavailableException("b", "down"));
@@ -78,7 +78,7 @@ public sealed class LockSetTests : IDisposable
     }
 
     [Fact]
-    public async Task Policy_TtlAndMaxHold_ReachTheProvider()
+    public async Task TryAcquire_PolicyWithMaxHold_LosesLeaseAfterThatTime()
     {
         var policy = new LockPolicy { MaxHold = TimeSpan.FromSeconds(5) };
         var lease = (await Set(policy).TryAcquireAsync(Both, default)).Lease.ShouldNotBeNull();
@@ -92,24 +92,24 @@ public sealed class LockSetTests : IDisposable
     }
 
     [Fact]
-    public async Task Policy_Mode_IsHowEachLockIsHeld()
+    public async Task TryAcquire_PolicyWithMode_AppliesItToEachLock()
     {
         await using var reader = (await Set(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(Both, default)).Lease.ShouldNotBeNull();
         await using var other = (await Set(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(["a"], default)).Lease.ShouldNotBeNull();
 
         other.ShouldBeAssignableTo<IReadWriteLease>()!.Mode.ShouldBe(LockMode.Read);
         reader.Parts.ShouldAllBe(part => part is IReadWriteLease);
-        (await Set(new LockPolicy { Mode = LockMode.Write }).TryAcquireAsync(["b"], default)).Refused.ShouldBe("b");
+        (await Set(new LockPolicy { Mode = LockMode.Write }).TryAcquireAsync(["b"], default)).ConflictingName.ShouldBe("b");
     }
 
     [Fact]
-    public async Task Policy_Permits_AreThoseOfASemaphore()
+    public async Task TryAcquire_PolicyWithPermits_AcquiresSemaphores()
     {
         var two = new LockPolicy { Permits = 2 };
         await using var first = (await Set(two).TryAcquireAsync(["a"], default)).Lease.ShouldNotBeNull();
         await using var second = (await Set(two).TryAcquireAsync(Both, default)).Lease.ShouldNotBeNull();
 
-        (await Set(two).TryAcquireAsync(["a"], default)).Refused.ShouldBe("a");
+        (await Set(two).TryAcquireAsync(["a"], default)).ConflictingName.ShouldBe("a");
         (await Set(two).TryAcquireAsync(["b"], default)).Lease.ShouldNotBeNull();
     }
 

@@ -6,7 +6,7 @@ namespace RedisLocking.Abstractions.Tests.Policies;
 public sealed class LockedAttributeTests
 {
     [Fact]
-    public void Attribute_OnATypeItsChildAndAMethod_IsRead()
+    public void Attribute_OnTypeDerivedTypeOrMethod_CanBeRead()
     {
         typeof(Transfer).GetCustomAttribute<LockedAttribute>().ShouldNotBeNull().Templates.ShouldBe(["account:{From}", "account:{To}"]);
         typeof(UrgentTransfer).GetCustomAttribute<LockedAttribute>().ShouldNotBeNull().Templates.Count.ShouldBe(2);
@@ -14,7 +14,7 @@ public sealed class LockedAttributeTests
     }
 
     [Fact]
-    public void Attribute_WithoutWaitAndTtl_LeavesThemToThePolicy()
+    public void Attribute_WithoutWaitAndTtl_ReturnsNullForBoth()
     {
         var attribute = new LockedAttribute("a");
 
@@ -23,7 +23,7 @@ public sealed class LockedAttributeTests
     }
 
     [Fact]
-    public void Attribute_WithWaitAndTtl_HasThemAsSpans()
+    public void Attribute_WithWaitAndTtl_ReturnsTimeSpans()
     {
         var attribute = new LockedAttribute("a") { WaitMilliseconds = -1, TtlMilliseconds = 1500 };
 
@@ -33,7 +33,7 @@ public sealed class LockedAttributeTests
     }
 
     [Fact]
-    public void Templates_OfTheArrayThatWasGiven_DoNotChangeWithIt()
+    public void Templates_SourceArrayModified_RemainUnchanged()
     {
         string[] templates = ["a"];
         var attribute = new LockedAttribute(templates);

@@ -27,20 +27,20 @@ public sealed class LockTemplateFormatTests
     [InlineData("É", "e\u0301")]
     [InlineData("H\u0331", "\u1E96")] // Only the lowercase form has a precomposed character.
     [InlineData("\u212B", "\u00E5")]  // The ångström sign.
-    public void Format_Lower_FoldsWhatPeopleTakeForTheSame(string one, string other)
+    public void Format_Lower_FoldsCanonicallyEquivalentValues(string first, string second)
     {
         var template = LockTemplate.Parse("user:{name|lower}");
 
-        template.Format(one).ShouldBe(template.Format(other));
-        template.Format(one).Value.IsNormalized().ShouldBeTrue();
+        template.Format(first).ShouldBe(template.Format(second));
+        template.Format(first).Value.IsNormalized().ShouldBeTrue();
     }
 
     [Theory]
     [InlineData("ΟΔΟΣ", "οδος")]
     [InlineData("ΝΊΚΟΣ", "νίκος")]
     [InlineData("\u00B5", "\u03BC")] // The micro sign and the Greek letter mu.
-    public void Format_Lower_HasOneNameForLettersWithOneCapital(string one, string other) =>
-        LockTemplate.Parse("{name|lower}").Format(one).ShouldBe(LockTemplate.Parse("{name|lower}").Format(other));
+    public void Format_Lower_FoldsLettersWithTheSameUppercaseForm(string first, string second) =>
+        LockTemplate.Parse("{name|lower}").Format(first).ShouldBe(LockTemplate.Parse("{name|lower}").Format(second));
 
     // Tests each character alone and followed by a combining mark.
     [Theory]
@@ -48,31 +48,31 @@ public sealed class LockTemplateFormatTests
     [InlineData("upper", "")]
     [InlineData("lower", "\u0301")]
     [InlineData("upper", "\u0301")]
-    public void Format_CaseFolded_HasOneNameForWhatOrdinalIgnoreCaseTakesForEqual(string modifier, string mark)
+    public void Format_CaseFolded_MatchesOrdinalIgnoreCaseEquality(string modifier, string mark)
     {
         var template = LockTemplate.Parse($"{{name|{modifier}}}");
         var names = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        var apart = new List<string>();
+        var mismatches = new List<string>();
         foreach (var character in Characters().Where(character => mark.Length == 0 || character != IotaBelow))
         {
             var name = template.Format(character + mark).Value;
             if (!names.TryAdd(character + mark, name) && names[character + mark] != name)
-                apart.Add($"U+{(int)character[0]:X4}");
+                mismatches.Add($"U+{(int)character[0]:X4}");
         }
 
-        apart.ShouldBeEmpty();
+        mismatches.ShouldBeEmpty();
     }
 
     // Old and new processes rely on these names for mutual exclusion.
     [Fact]
-    public void Format_CaseFolded_GivesTheNamesThatVersion010GivesButForVariantsOfLetters()
+    public void Format_CaseFolded_MatchesVersion010ExceptForLetterVariants()
     {
-        Changed("lower", text => text.Normalize().ToLowerInvariant().Normalize()).ShouldBe("µſͅςϐϑϕϖϰϱϵᲀᲁᲂᲃᲄᲅᲆᲇᲈẛ");
-        Changed("upper", text => text.Normalize().ToUpperInvariant().Normalize()).ShouldBe("ϴẞ");
+        FindChangedCharacters("lower", text => text.Normalize().ToLowerInvariant().Normalize()).ShouldBe("µſͅςϐϑϕϖϰϱϵᲀᲁᲂᲃᲄᲅᲆᲇᲈẛ");
+        FindChangedCharacters("upper", text => text.Normalize().ToUpperInvariant().Normalize()).ShouldBe("ϴẞ");
     }
 
     [Fact]
-    public void Format_ModifiersInAnotherOrder_AreAppliedFromLeftToRight()
+    public void Format_MultipleModifiers_AreAppliedFromLeftToRight()
     {
         LockTemplate.Parse("{x|hash|upper}").Format("ann").Value.ShouldBe(LockTemplate.Parse("{x|hash}").Format("ann").Value.ToUpperInvariant());
         LockTemplate.Parse("{x|upper|hash}").Format("ann").ShouldBe(LockTemplate.Parse("{x|hash}").Format("ANN"));
@@ -88,43 +88,43 @@ public sealed class LockTemplateFormatTests
     [InlineData("a}b", "holds a brace")]
     [InlineData("{", "holds a brace")]
     [InlineData("a\uFFFEb", "is not valid Unicode")]
-    public void Format_UnusableValue_NamesThePlaceholderAndTheRule(string? value, string rule)
+    public void Format_InvalidValue_ReportsPlaceholderAndRule(string? value, string rule)
     {
         var template = LockTemplate.Parse("secret:{tenant}/{body:user.email|trim|lower}");
 
-        var refused = Should.Throw<LockTemplateValueException>(() => template.Format("acme", value));
+        var exception = Should.Throw<LockTemplateValueException>(() => template.Format("acme", value));
 
-        refused.Message.ShouldBe($"The value of {{body:user.email|trim|lower}} {rule}.");
-        refused.Placeholder.ShouldBeSameAs(template.Placeholders[1]);
+        exception.Message.ShouldBe($"The value of {{body:user.email|trim|lower}} {rule}.");
+        exception.Placeholder.ShouldBeSameAs(template.Placeholders[1]);
     }
 
     [Theory] // Passed as a number, because an attribute argument can't contain an unpaired surrogate.
     [InlineData(0xD83D)]
     [InlineData(0xDD12)]
-    public void Format_HalfOfASurrogatePair_IsRefusedWhereverItStands(int half)
+    public void Format_UnpairedSurrogate_ThrowsAtAnyPosition(int surrogate)
     {
         var template = LockTemplate.Parse("{x}");
 
-        foreach (var value in new[] { $"{(char)half}", $"a{(char)half}", $"{(char)half}a", $"🔒{(char)half}🔒" })
+        foreach (var value in new[] { $"{(char)surrogate}", $"a{(char)surrogate}", $"{(char)surrogate}a", $"🔒{(char)surrogate}🔒" })
             Should.Throw<LockTemplateValueException>(() => template.Format(value)).Message.ShouldBe("The value of {x} is not valid Unicode.");
         template.Format("🔒a🔒").Value.ShouldBe("🔒a🔒");
     }
 
     [Fact]
-    public void Format_NameThatGetsTooLong_NamesTheLongestValueAndShowsNone()
+    public void Format_NameTooLong_ReportsLongestPlaceholderWithoutItsValue()
     {
         var template = LockTemplate.Parse("a:{x}/{y}");
         template.Format("1", new string('v', 1020)).Value.Length.ShouldBe(1024);
 
-        var refused = Should.Throw<LockTemplateValueException>(() => template.Format("1", new string('v', 1021)));
+        var exception = Should.Throw<LockTemplateValueException>(() => template.Format("1", new string('v', 1021)));
 
-        refused.Message.ShouldBe("The value of {y} makes the name of the lock longer than 1024 bytes.");
+        exception.Message.ShouldBe("The value of {y} makes the name of the lock longer than 1024 bytes.");
         Should.Throw<LockTemplateValueException>(() => template.Format(new string('/', 400), "1")).Placeholder.Path.ShouldBe("x");
         Should.Throw<LockTemplateValueException>(() => template.Format("1", new string('é', 10_000)));
     }
 
     [Fact]
-    public void Format_Hash_TakesWhatTheNameItselfCouldNot()
+    public void Format_Hash_AcceptsLongValuesAndReservedCharacters()
     {
         var template = LockTemplate.Parse("body:{x|hash}");
 
@@ -141,14 +141,14 @@ public sealed class LockTemplateFormatTests
         Should.Throw<ArgumentException>(() => LockTemplate.Parse(template).Format(new string?[count])).ShouldNotBeOfType<LockTemplateValueException>();
 
     [Fact]
-    public void Format_TheSameValuesAsLockNameFormat_MakeTheSameName() =>
+    public void Format_SameValues_MatchesLockNameFormat() =>
         LockTemplate.Parse("a:{x}/{y}").Format("b:c", "100%").ShouldBe(LockName.Format($"a:{"b:c"}/{"100%"}"));
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(20_250_601)]
-    public void Format_RandomValues_NeverMakeTheSameNameTwice(int seed)
+    public void Format_DistinctRandomValues_ProduceDistinctNames(int seed)
     {
         var random = new Random(seed);
         var template = LockTemplate.Parse("n:{x}:{y}, {z}/end");
@@ -168,7 +168,7 @@ public sealed class LockTemplateFormatTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Format_AnyCharactersAtAll_MakeANameOrAreRefusedWithoutBeingShown(int seed)
+    public void Format_RandomCharacters_ReturnsValidNameOrThrowsWithoutRevealingValue(int seed)
     {
         var random = new Random(seed);
         var template = LockTemplate.Parse("n:{x|trim|lower}:{y|upper}");
@@ -184,14 +184,14 @@ public sealed class LockTemplateFormatTests
             {
                 template.Format(value, value).Value.AsSpan().IndexOfAny("{}\r\n\0").ShouldBe(-1);
             }
-            catch (LockTemplateValueException refused)
+            catch (LockTemplateValueException exception)
             {
-                refused.Message.ShouldMatch(@"^The value of \{(x\|trim\|lower|y\|upper)\} (is missing or empty|is not valid Unicode|holds a control character|holds a brace)\.$");
+                exception.Message.ShouldMatch(@"^The value of \{(x\|trim\|lower|y\|upper)\} (is missing or empty|is not valid Unicode|holds a control character|holds a brace)\.$");
             }
         }
     }
 
-    private static string Changed(string modifier, Func<string, string> before)
+    private static string FindChangedCharacters(string modifier, Func<string, string> before)
     {
         var template = LockTemplate.Parse($"{{name|{modifier}}}");
         var plain = LockTemplate.Parse("{name}");

@@ -19,7 +19,7 @@ public sealed class LockTemplateParseTests
     }
 
     [Fact]
-    public void Parse_Template_RemembersWhatWasWritten()
+    public void Parse_Template_PreservesOriginalText()
     {
         var template = LockTemplate.Parse("a:{body:x.y|lower}");
 
@@ -48,32 +48,32 @@ public sealed class LockTemplateParseTests
     [InlineData("a:{id|lower|base64}", "unknown modifier 'base64' in {id|lower|base64} at index 2")]
     [InlineData("{a}{b}", "no separator before the placeholder at index 3")]
     [InlineData("{a}-{b}", "put one of : / | , ; = & # ? between {a} and it")]
-    public void Parse_Mistake_SaysWhereAndWhatIsAllowed(string text, string message)
+    public void Parse_InvalidTemplate_ReportsPositionAndValidSyntax(string text, string message)
     {
-        var refused = Should.Throw<FormatException>(() => LockTemplate.Parse(text));
+        var exception = Should.Throw<FormatException>(() => LockTemplate.Parse(text));
 
-        refused.Message.ShouldStartWith("The lock template '");
-        refused.Message.ShouldContain(message);
+        exception.Message.ShouldStartWith("The lock template '");
+        exception.Message.ShouldContain(message);
         LockTemplate.TryParse(text, out var none).ShouldBeFalse();
         none.ShouldBeNull();
     }
 
     [Fact]
-    public void Parse_TextOfMoreBytesThanANameMayHave_Throws()
+    public void Parse_LiteralExceedingNameLimit_Throws()
     {
         LockTemplate.Parse(new string('é', 512)).Format().Value.Length.ShouldBe(512);
         Should.Throw<FormatException>(() => LockTemplate.Parse(new string('é', 512) + "x")).Message.ShouldContain("more than the 1024 bytes");
     }
 
     [Fact]
-    public void Parse_HalfOfASurrogatePair_Throws() =>
+    public void Parse_UnpairedSurrogate_Throws() =>
         Should.Throw<FormatException>(() => LockTemplate.Parse("a\uD83D")).Message.ShouldContain("not valid Unicode: it has an unpaired surrogate at index 1");
 
     [Fact]
     public void Parse_Null_Throws() => Should.Throw<ArgumentNullException>(() => LockTemplate.Parse(null!));
 
     [Fact]
-    public void TryParse_NullOrATemplate_SaysWhetherItIsOne()
+    public void TryParse_NullOrValidTemplate_ReturnsWhetherParsingSucceeded()
     {
         LockTemplate.TryParse(null, out _).ShouldBeFalse();
         LockTemplate.TryParse("order:{id}", out var template).ShouldBeTrue();

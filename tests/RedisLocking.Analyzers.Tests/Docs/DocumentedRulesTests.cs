@@ -17,7 +17,7 @@ public sealed partial class DocumentedRulesTests
     private static readonly IReadOnlyList<DiagnosticDescriptor> Rules = [.. AnalyzedCode.Rules.OrderBy(rule => rule.Id, StringComparer.Ordinal)];
 
     [Fact]
-    public void Every_rule_has_a_section_and_links_to_it()
+    public void Every_rule_links_to_its_section_in_the_analyzer_docs()
     {
         Sections().Keys.ShouldBe(Rules.Select(rule => rule.Id));
         foreach (var rule in Rules)
@@ -29,12 +29,12 @@ public sealed partial class DocumentedRulesTests
     }
 
     [Fact]
-    public void The_table_of_the_page_has_the_severities_that_the_rules_have() =>
+    public void Analyzer_docs_list_the_default_severity_of_every_rule() =>
         TableRow().Matches(Page).Select(row => (row.Groups["id"].Value, row.Groups["severity"].Value))
             .ShouldBe(Rules.Select(rule => (rule.Id, Severity(rule))));
 
     [Fact]
-    public void The_releases_list_every_rule_as_it_is()
+    public void Analyzer_release_files_match_the_rules()
     {
         const string folder = "src/RedisLocking.Analyzers/";
         var listed = RepositoryRoot.Read(folder + "AnalyzerReleases.Shipped.md") + RepositoryRoot.Read(folder + "AnalyzerReleases.Unshipped.md");
@@ -44,7 +44,7 @@ public sealed partial class DocumentedRulesTests
     }
 
     [Fact]
-    public void A_rule_says_what_is_wrong_in_one_sentence_without_its_end()
+    public void Only_the_description_of_a_rule_has_a_trailing_period()
     {
         foreach (var rule in Rules)
         {

@@ -11,7 +11,7 @@ public sealed class ActionTests
     [InlineData("""[HttpPost, Route("cancel")] [Locked({|RL0002:"order:{rout:id}"|})] public string Cancel() => "";""")]
     [InlineData("""[AcceptVerbs("POST", Route = "x/{line}")] [Locked("a:{line}", {|RL0002:"order:{route:lines}"|})] public string Cancel() => "";""")]
     [InlineData("""[HttpPost] [Locked({|RL0002:"order:{body:custmer}"|})] public string Cancel([FromBody] Order order) => "";""")]
-    public Task A_placeholder_that_no_request_can_fill_is_reported(string action) => Verify.FoundAsync(Controller(action));
+    public Task Action_placeholder_without_a_source_is_reported(string action) => Verify.DiagnosticsAsync(Controller(action));
 
     [Theory]
     [InlineData("""[HttpPost("cancel")] [Locked("order:{id}/{route:ID}/{controller}/{action}/{route:area}")] public string Cancel() => "";""")]
@@ -23,10 +23,10 @@ public sealed class ActionTests
     [InlineData("""[HttpPost] [Locked("order:{body:customer}/{query:x}/{header:y}/{claim:sub}/{form:z}")] public string Cancel([FromBody] Order order) => "";""")]
     [InlineData("""[HttpPost] [{|RL0009:Locked("order:{line}")|}] public static string Cancel() => "";""")]
     [InlineData("""[NonAction] [{|RL0009:Locked("order:{line}")|}] public string Cancel() => "";""")]
-    public Task What_a_request_may_have_is_not(string action) => Verify.FoundAsync(Controller(action));
+    public Task Action_placeholder_that_a_request_might_fill_is_not_reported(string action) => Verify.DiagnosticsAsync(Controller(action));
 
     [Fact]
-    public Task A_route_that_is_made_elsewhere_is_not_known() => Verify.FoundAsync(
+    public Task Placeholders_are_not_reported_if_the_route_of_the_action_is_unknown() => Verify.DiagnosticsAsync(
         """
         public sealed class ByConvention : ControllerBase
         {
@@ -62,7 +62,7 @@ public sealed class ActionTests
         """);
 
     [Fact]
-    public Task A_controllers_lock_is_that_of_each_action_that_says_nothing_else() => Verify.FoundAsync(
+    public Task Controller_lock_is_checked_for_each_action_that_does_not_override_it() => Verify.DiagnosticsAsync(
         """
         [Route("orders")]
         [Locked("order:{route:id}")]
@@ -87,10 +87,10 @@ public sealed class ActionTests
     [InlineData("""[HttpGet("x")] [Locked("order:{id}", Methods = ["POST"])] public string Get() => "";""")]
     [InlineData("""[HttpGet("x")] public string Get() => "";""")]
     [InlineData("""[HttpPost("x")] [Locked("order:{id}")] public string Post() => "";""")]
-    public Task A_GET_that_takes_a_lock_is_a_hint(string action) => Verify.FoundAsync(Controller(action));
+    public Task GET_action_is_reported_only_if_it_acquires_a_lock(string action) => Verify.DiagnosticsAsync(Controller(action));
 
     [Fact]
-    public Task The_fix_for_a_GET_of_a_locked_controller_is_DisableLocking() => Verify.FixedAsync(
+    public Task Code_fix_adds_DisableLocking_to_a_GET_action_of_a_locked_controller() => Verify.CodeFixAsync(
         """
         [Route("orders/{id}")]
         [Locked("order:{id}")]
@@ -114,8 +114,8 @@ public sealed class ActionTests
         """);
 
     [Fact]
-    public Task A_GET_with_a_lock_of_its_own_has_no_fix() =>
-        Verify.NotFixedAsync(Controller("""[HttpGet("x")] [Locked("order:{id}")] public string {|RL0006:Get|}() => "";"""));
+    public Task No_code_fix_is_offered_for_a_GET_action_with_an_explicit_lock() =>
+        Verify.NoCodeFixAsync(Controller("""[HttpGet("x")] [Locked("order:{id}")] public string {|RL0006:Get|}() => "";"""));
 
     private static string Controller(string action) =>
         $$"""

@@ -20,7 +20,7 @@ public sealed class KeyTests
     [InlineData($"{Map}.RequireIdempotency(new IdempotentAttribute {{ {Unknown} }});")]
     [InlineData($$"""{{Map}}.RequireIdempotency(new IdempotencyPolicy { {{Unknown}} }).RequireLock("a");""")]
     [InlineData("""app.MapPost("/{id}", [Idempotent(Key = {|RL0002:"{route:key}"|})] () => 1);""")]
-    public Task A_wrong_key_of_a_mapped_endpoint_is_reported(string statements) => Verify.FoundAsync(Routes(statements));
+    public Task Invalid_idempotency_key_of_a_mapped_endpoint_is_reported(string statements) => Verify.DiagnosticsAsync(Routes(statements));
 
     [Theory]
     [InlineData("""app.MapPost("/", [Idempotent(Key = "{body:request_id}:{body:requestId}:{header:x}:{form:y}")] (Payment payment) => 1);""")]
@@ -29,10 +29,10 @@ public sealed class KeyTests
     [InlineData($"""app.MapPost("/", [Idempotent({Unchecked})] (Payment payment) => 1).RequireIdempotency();""")]
     [InlineData($$"""app.MapGroup("/").RequireIdempotency(new IdempotencyPolicy { {{Unchecked}} }).MapPost("/", (Payment payment) => 1);""")]
     [InlineData("""new Payment(default).Key = "{";""")]
-    public Task A_key_that_may_be_right_is_not(string statements) => Verify.FoundAsync(Routes(statements));
+    public Task Idempotency_key_that_might_be_valid_is_not_reported(string statements) => Verify.DiagnosticsAsync(Routes(statements));
 
     [Fact]
-    public Task The_key_of_an_action_is_checked_and_that_of_its_controller_is_only_parsed() => Verify.FoundAsync(
+    public Task Action_key_is_checked_against_its_inputs_but_controller_key_is_only_parsed() => Verify.DiagnosticsAsync(
         $$"""
         public record Payment(Guid RequestId);
         [Idempotent({{Invalid}})] public class Refunds : ControllerBase;
@@ -46,12 +46,12 @@ public sealed class KeyTests
         """);
 
     [Fact]
-    public async Task A_key_that_the_handler_does_not_take_fails_no_build()
+    public async Task Idempotency_key_that_the_handler_does_not_read_is_only_a_suggestion()
     {
         using var workspace = new AdhocWorkspace();
         var code = Routes($"""app.MapPost("/", [Idempotent({Unchecked})] (Payment payment) => 1);""");
 
-        var found = await AnalyzedCode.FindAsync(AnalyzedCode.MakeProject(workspace, code, nullable: true));
+        var found = await AnalyzedCode.FindAsync(AnalyzedCode.CreateProject(workspace, code, nullable: true));
 
         found.ShouldHaveSingleItem().Severity.ShouldBe(DiagnosticSeverity.Info);
     }

@@ -19,8 +19,8 @@ public sealed class MappedEndpointTests
     [InlineData("""app.MapPut("/orders/{id}", Handle).WithName("x").RequireLock({|RL0002:"order:{header:a}/{route:key}"|}); static string Handle(string id) => id;""", "has no value: the route '/orders/{id}' has the parameter id")]
     [InlineData("""builder.MapDelete("/orders/{id}", (string id) => id).RequireLock({|RL0002:"order:{rout:id}"|});""", "has the unknown source 'rout'")]
     [InlineData("""app.MapPost("/orders/{id:regex(^\\d{{3}}$)}/{**rest}", (string id) => id).RequireLock(new LockedAttribute({|RL0002:"order:{route:x}"|}) { Policy = "p" });""", "has the parameters id, rest")]
-    public async Task A_placeholder_that_no_request_can_fill_is_reported(string statements, string mistake) =>
-        (await Verify.FoundAsync(Application(statements))).ShouldHaveSingleItem().ShouldContain(mistake);
+    public async Task Endpoint_placeholder_without_a_source_is_reported(string statements, string expectedMessage) =>
+        (await Verify.DiagnosticsAsync(Application(statements))).ShouldHaveSingleItem().ShouldContain(expectedMessage);
 
     [Theory]
     [InlineData("""app.MapPost("/orders/{id}", (string id) => id).RequireLock("order:{id}/{ID}/{route:Id}");""")]
@@ -50,10 +50,10 @@ public sealed class MappedEndpointTests
     [InlineData("""app.MapPost("/orders", [Locked("order:{route:id}")] () => 1).RequireLock("orders");""")]
     [InlineData("""app.MapPost("/orders/{id}", handler).RequireLock("order:{customer}");""")]
     [InlineData("""app.MapPost("/orders", (Bound bound) => 1).RequireLock("order:{customer}");""")]
-    public Task What_a_request_may_have_is_not(string statements) => Verify.FoundAsync(Application(statements));
+    public Task Endpoint_placeholder_that_a_request_might_fill_is_not_reported(string statements) => Verify.DiagnosticsAsync(Application(statements));
 
     [Fact]
-    public Task A_handler_of_a_class_is_looked_at_where_it_is_mapped() => Verify.FoundAsync(
+    public Task Handler_method_is_checked_against_each_route_that_maps_it() => Verify.DiagnosticsAsync(
         """
         public static class Orders
         {
@@ -72,14 +72,14 @@ public sealed class MappedEndpointTests
     [InlineData("""app.MapGet("/orders/{id}", [{|RL0006:Locked("order:{id}")|}] (string id) => id);""")]
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id).WithName("x").{|RL0006:RequireLock|}("order:{id}");""")]
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id).DisableLocking().{|RL0006:RequireLock|}("order:{id}");""")]
-    public Task A_GET_that_takes_a_lock_is_a_hint(string statements) => Verify.FoundAsync(Application(statements));
+    public Task GET_endpoint_with_a_lock_is_reported(string statements) => Verify.DiagnosticsAsync(Application(statements));
 
     [Theory]
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id);""")]
     [InlineData("""app.MapGet("/orders/{id}", [Locked("order:{id}")] (string id) => id).DisableLocking();""")]
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id).RequireLock("order:{id}").DisableLocking();""")]
     [InlineData("""app.MapMethods("/orders/{id}", ["POST"], (string id) => id).RequireLock("order:{id}");""")]
-    public Task A_GET_without_a_lock_is_not(string statements) => Verify.FoundAsync(Application(statements));
+    public Task GET_endpoint_without_a_lock_is_not_reported(string statements) => Verify.DiagnosticsAsync(Application(statements));
 
     [Theory]
     [InlineData("\"order:{route:idd}\"", "\"order:{route:id}\"")]
@@ -88,10 +88,10 @@ public sealed class MappedEndpointTests
     [InlineData("\"order:{customer}\"", "\"order:{query:customer}\"")]
     [InlineData("\"order:{number}\"", "\"order:{body:number}\"")]
     [InlineData("\"order:{body:numbr}\"", "\"order:{body:number}\"")]
-    public Task The_fix_writes_what_was_meant(string template, string meant)
+    public Task Code_fix_corrects_an_endpoint_placeholder(string template, string expected)
     {
         const string map = """app.MapPost("/orders/{id}", (string id, Order order) => id).RequireLock(""";
-        return Verify.FixedAsync(Application(map + "{|RL0002:" + template + "|});"), Application(map + meant + ");"));
+        return Verify.CodeFixAsync(Application(map + "{|RL0002:" + template + "|});"), Application(map + expected + ");"));
     }
 
     private static string Application(string statements) =>

@@ -10,18 +10,18 @@ public sealed class PageTests
     [InlineData("""[{|RL0007:Locked("a")|}] public void OnPostAsync() { }""")]
     [InlineData("""[{|RL0009:Locked("a")|}, NonHandler] public void OnPost() { }""")]
     [InlineData("""[{|RL0009:Locked("a")|}] public void Post() { }""")]
-    public Task A_lock_attribute_on_a_handler_is_reported(string members) => Verify.FoundAsync(Page("", members));
+    public Task Lock_attribute_on_a_page_method_is_reported(string members) => Verify.DiagnosticsAsync(Page("", members));
 
     [Theory]
     [InlineData("""[{|RL0006:Locked("edit:{id}")|}]""")]
     [InlineData("""[{|RL0006:Locked("edit:{id}", Methods = ["POST", "get"])|}]""")]
     [InlineData("""[Locked("edit:{id}", Methods = ["POST"])]""")]
     [InlineData("""[Locked("edit:{form:id}")]""")]
-    public Task A_page_that_is_shown_under_the_lock_of_its_form_is_a_hint(string attribute) =>
-        Verify.FoundAsync(Page(attribute, "public void OnGet() { } public void OnPostAsync() { }"));
+    public Task Page_lock_is_reported_only_if_it_also_applies_to_GET(string attribute) =>
+        Verify.DiagnosticsAsync(Page(attribute, "public void OnGet() { } public void OnPostAsync() { }"));
 
     [Fact]
-    public Task A_page_of_nothing_but_GETs_is_locked_on_purpose() => Verify.FoundAsync(Page("""[Locked("report")]""", "public void OnGetAsync() { }"));
+    public Task Locked_page_with_only_GET_handlers_is_not_reported() => Verify.DiagnosticsAsync(Page("""[Locked("report")]""", "public void OnGetAsync() { }"));
 
     private static string Page(string attribute, string members) =>
         $$"""

@@ -12,7 +12,7 @@ public sealed class UnfencedWriteTests
     [InlineData("await using var lease = await one.AcquireAsync(wait, ct); await {|RL0005:context.SaveChangesAsync(ct)|};")]
     [InlineData("await one.RunAsync(async (lease, stop) => await {|RL0005:command.ExecuteNonQueryAsync(stop)|}, ct);")]
     [InlineData("var lease = await one.AcquireAsync(wait, ct); await using (lease.ConfigureAwait(false)) {|RL0005:context.SaveChanges()|};")]
-    public Task A_write_under_a_lease_that_nothing_looks_at_is_a_hint(string statements) => Verify.FoundAsync(Method(statements));
+    public Task Database_write_under_an_unchecked_lease_is_reported(string statements) => Verify.DiagnosticsAsync(Method(statements));
 
     [Theory]
     [InlineData("await using var lease = await one.AcquireAsync(wait, ct); lease.ThrowIfLost(); await command.ExecuteNonQueryAsync(ct);")]
@@ -22,10 +22,10 @@ public sealed class UnfencedWriteTests
     [InlineData("await using var lease = await one.TryAcquireAsync(ct); await command.ExecuteNonQueryAsync(ct); await connection.ExecuteAsync($\"{lease?.FencingToken}\");")]
     [InlineData("await command.ExecuteNonQueryAsync(ct); await context.SaveChangesAsync(ct);")]
     [InlineData("await using var lease = await one.AcquireAsync(wait, ct); await command.ExecuteScalarAsync(ct); await connection.QueryAsync(\"select …\");")]
-    public Task A_write_that_is_fenced_or_under_no_lease_is_not(string statements) => Verify.FoundAsync(Method(statements));
+    public Task Database_write_that_is_fenced_or_has_no_lease_is_not_reported(string statements) => Verify.DiagnosticsAsync(Method(statements));
 
     [Fact]
-    public void It_is_off_unless_somebody_asks_for_it() =>
+    public void Only_RL0005_is_disabled_by_default() =>
         AnalyzedCode.Rules.Where(rule => !rule.IsEnabledByDefault).Select(rule => rule.Id).ShouldBe(["RL0005"]);
 
     private static string Method(string statements) =>

@@ -45,13 +45,13 @@ internal static class AnalyzedCode
 
     public static IEnumerable<DiagnosticDescriptor> Rules => Analyzers.SelectMany(analyzer => analyzer.SupportedDiagnostics).Distinct();
 
-    public static Project MakeProject(AdhocWorkspace workspace, string source, bool nullable = true)
+    public static Project CreateProject(AdhocWorkspace workspace, string source, bool nullable = true)
     {
         // Enable the rules that are disabled by default.
-        var asked = Rules.Where(rule => !rule.IsEnabledByDefault).ToImmutableDictionary(rule => rule.Id, _ => ReportDiagnostic.Info);
+        var enabledRules = Rules.Where(rule => !rule.IsEnabledByDefault).ToImmutableDictionary(rule => rule.Id, _ => ReportDiagnostic.Info);
         var options = new CSharpCompilationOptions(
             OutputKind.DynamicallyLinkedLibrary,
-            specificDiagnosticOptions: asked,
+            specificDiagnosticOptions: enabledRules,
             nullableContextOptions: nullable ? NullableContextOptions.Enable : NullableContextOptions.Disable);
         return workspace.AddProject(ProjectInfo.Create(
                 ProjectId.CreateNewId(), VersionStamp.Default, "Application", "Application", LanguageNames.CSharp,

@@ -15,11 +15,11 @@ internal static class Verify
 
     /// <summary>Asserts that the analyzers report exactly the marked diagnostics.</summary>
     /// <returns>The messages.</returns>
-    public static async Task<IReadOnlyList<string>> FoundAsync(string source, bool nullable = true, Func<Project, Project>? change = null)
+    public static async Task<IReadOnlyList<string>> DiagnosticsAsync(string source, bool nullable = true, Func<Project, Project>? change = null)
     {
         var marked = MarkedCode.Read(source);
         using var workspace = new AdhocWorkspace();
-        var project = AnalyzedCode.MakeProject(workspace, marked.Text, nullable);
+        var project = AnalyzedCode.CreateProject(workspace, marked.Text, nullable);
         var found = await AnalyzedCode.FindAsync(change?.Invoke(project) ?? project);
 
         found.Select(diagnostic => Describe(diagnostic, marked.Text)).ShouldBe(marked.Expected);
@@ -27,19 +27,19 @@ internal static class Verify
     }
 
     /// <summary>Asserts the marked diagnostics for an executable whose source code starts with top-level statements.</summary>
-    public static Task<IReadOnlyList<string>> FoundInProgramAsync(string source, Func<Project, Project>? change = null) =>
-        FoundAsync(source, change: project => (change?.Invoke(project) ?? project).AsExecutable());
+    public static Task<IReadOnlyList<string>> ProgramDiagnosticsAsync(string source, Func<Project, Project>? change = null) =>
+        DiagnosticsAsync(source, change: project => (change?.Invoke(project) ?? project).AsExecutable());
 
     /// <summary>Asserts that the only diagnostic is the marked one, and that its code fix resolves it and produces the expected code.</summary>
-    public static async Task FixedAsync(string source, string expected, bool nullable = true)
+    public static async Task CodeFixAsync(string source, string expected, bool nullable = true)
     {
         var marked = MarkedCode.Read(source);
         using var workspace = new AdhocWorkspace();
-        var project = AnalyzedCode.MakeProject(workspace, marked.Text, nullable);
+        var project = AnalyzedCode.CreateProject(workspace, marked.Text, nullable);
         var diagnostic = (await AnalyzedCode.FindAsync(project)).ShouldHaveSingleItem();
         Describe(diagnostic, marked.Text).ShouldBe(marked.Expected.ShouldHaveSingleItem());
 
-        var action = (await ActionsAsync(project, diagnostic)).ShouldHaveSingleItem();
+        var action = (await GetActionsAsync(project, diagnostic)).ShouldHaveSingleItem();
         var operation = (await action.GetOperationsAsync(CancellationToken.None)).OfType<ApplyChangesOperation>().ShouldHaveSingleItem();
         var changed = operation.ChangedSolution.GetProject(project.Id)!;
         var document = changed.Documents.Single(document => document.Name == "Application.cs");
@@ -48,17 +48,17 @@ internal static class Verify
     }
 
     /// <summary>Asserts that the marked diagnostic is reported, and that no code fix is offered for it.</summary>
-    public static async Task NotFixedAsync(string source, bool nullable = true)
+    public static async Task NoCodeFixAsync(string source, bool nullable = true)
     {
         var marked = MarkedCode.Read(source);
         using var workspace = new AdhocWorkspace();
-        var project = AnalyzedCode.MakeProject(workspace, marked.Text, nullable);
+        var project = AnalyzedCode.CreateProject(workspace, marked.Text, nullable);
         var diagnostic = (await AnalyzedCode.FindAsync(project)).ShouldHaveSingleItem();
         Describe(diagnostic, marked.Text).ShouldBe(marked.Expected.ShouldHaveSingleItem());
-        (await ActionsAsync(project, diagnostic)).ShouldBeEmpty();
+        (await GetActionsAsync(project, diagnostic)).ShouldBeEmpty();
     }
 
-    private static async Task<IReadOnlyList<CodeAction>> ActionsAsync(Project project, Diagnostic diagnostic)
+    private static async Task<IReadOnlyList<CodeAction>> GetActionsAsync(Project project, Diagnostic diagnostic)
     {
         var actions = new List<CodeAction>();
         var document = project.GetDocument(diagnostic.Location.SourceTree)!;

@@ -26,14 +26,14 @@ public sealed class NameSpellingTests
     [InlineData("decimal", "0.0000000000000000000000000001m", "x:G29", "0.0000000000000000000000000001")]
     [InlineData("bool", "true", "x", "true")]
     [InlineData("bool", "true", "!x", "false")]
-    public async Task The_advice_gives_the_name_that_a_template_gives(string type, string value, string hole, string spelling)
+    public async Task Suggested_format_produces_the_same_name_as_a_template(string type, string value, string hole, string spelling)
     {
         foreach (var declared in new[] { type, $"{type}?" })
         {
-            var message = (await Verify.FoundAsync(Source(declared, $"{{|RL0011:{{{hole}}}|}}"))).ShouldHaveSingleItem();
+            var message = (await Verify.DiagnosticsAsync(Source(declared, $"{{|RL0011:{{{hole}}}|}}"))).ShouldHaveSingleItem();
             var advised = Source(declared, message[message.IndexOf('{', StringComparison.Ordinal)..(message.LastIndexOf('}') + 1)]);
 
-            await Verify.FoundAsync(advised);
+            await Verify.DiagnosticsAsync(advised);
             (await RunAsync(advised)).ShouldBe(LockTemplate.Parse("a:{x}").Format(spelling));
         }
 
@@ -53,7 +53,7 @@ public sealed class NameSpellingTests
     [InlineData("""locks.ReadLock($"at:{|RL0011:{time:O}|}");""")]
     [InlineData("""locks.WriteLock(new LockName($"day:{|RL0011:{day}|}"));""")]
     [InlineData("""LockName? name = $"day:{|RL0011:{day}|}";""")]
-    public Task A_plain_string_that_becomes_a_name_is_reported(string statement) => Verify.FoundAsync(Code(statement));
+    public Task Interpolated_string_that_is_converted_to_a_lock_name_is_reported(string statement) => Verify.DiagnosticsAsync(Code(statement));
 
     [Theory]
     [InlineData("""LockName.Format($"a:{id}:{Guid.Empty}:{1.5}:{1.5f}:{TimeSpan.Zero}:{DayOfWeek.Monday}:{null as string}");""")]
@@ -61,7 +61,7 @@ public sealed class NameSpellingTests
     [InlineData("""locks.Mutex($"day:{day:O}");""")]
     [InlineData("""locks.Job($"day:{day}"); locks.Election(LockName.Format($"day:{day}"));""")]
     [InlineData("""Console.WriteLine($"day:{day}"); _ = new Exception($"day:{day}");""")]
-    public Task Other_values_and_other_strings_are_not(string statement) => Verify.FoundAsync(Code($"{Endpoint} {statement}"));
+    public Task Matching_formats_and_strings_that_are_not_lock_names_are_not_reported(string statement) => Verify.DiagnosticsAsync(Code($"{Endpoint} {statement}"));
 
     [Theory]
     [InlineData($"{ByDay} {Endpoint}", "")]
@@ -71,7 +71,7 @@ public sealed class NameSpellingTests
     [InlineData("""const string Day = "day"; locks.Mutex($"{Day}:{id}/{day}"); app.MapGroup("/").RequireLock(Day + ":{id}/{day}");""", "")]
     [InlineData($$"""LockName.Format($"day:{flag}"); {{Endpoint}}""", "")]
     [InlineData($$"""LockName.Format($"day:{DateTimeOffset.Now:O}"); {{Endpoint}}""", "")]
-    public async Task A_template_of_the_same_shape_makes_it_a_warning(string statements, string types)
+    public async Task Format_mismatch_is_a_warning_if_a_template_has_the_same_shape(string statements, string types)
     {
         var found = await FindWithWarningsAsErrorsAsync(Code(statements) + types);
 
@@ -87,7 +87,7 @@ public sealed class NameSpellingTests
     [InlineData("""LockName.Format($"{id}:{day}"); app.MapGroup("/").RequireLock("{a}:{b}");""", "")]
     [InlineData($$"""LockName.Format($"day:{day:yyyyMMdd}"); {{Endpoint}}""", "")]
     [InlineData("""LockName.Format($"on:{flag}");""", """[Locked("on:{On}")] record Turn(bool On) : IRequest;""")]
-    public async Task A_name_that_may_be_right_gets_a_suggestion_that_fails_no_build(string statements, string types) =>
+    public async Task Format_mismatch_without_a_matching_template_is_only_a_suggestion(string statements, string types) =>
         (await FindWithWarningsAsErrorsAsync(Code(statements) + types)).Severity.ShouldBe(DiagnosticSeverity.Info);
 
     private static string Code(string statements) =>
@@ -96,7 +96,7 @@ public sealed class NameSpellingTests
     private static async Task<Diagnostic> FindWithWarningsAsErrorsAsync(string source)
     {
         using var workspace = new AdhocWorkspace();
-        var project = AnalyzedCode.MakeProject(workspace, source);
+        var project = AnalyzedCode.CreateProject(workspace, source);
         var strict = project.WithCompilationOptions(project.CompilationOptions!.WithGeneralDiagnosticOption(ReportDiagnostic.Error));
         return (await AnalyzedCode.FindAsync(strict)).ShouldHaveSingleItem();
     }
@@ -105,7 +105,7 @@ public sealed class NameSpellingTests
     {
         using var workspace = new AdhocWorkspace();
         using var image = new MemoryStream();
-        var compilation = await AnalyzedCode.MakeProject(workspace, source).GetCompilationAsync();
+        var compilation = await AnalyzedCode.CreateProject(workspace, source).GetCompilationAsync();
         compilation!.Emit(image).Diagnostics.ShouldNotContain(diagnostic => diagnostic.Severity >= DiagnosticSeverity.Warning);
         image.Position = 0;
         var assembly = new AssemblyLoadContext(name: null, isCollectible: true).LoadFromStream(image);

@@ -11,10 +11,10 @@ public sealed class UncheckedLeaseTests
     [InlineData("await using (await {|RL0004:one.TryAcquireAsync(ct)|}) await DoAsync();")]
     [InlineData("await using (var lease = await {|RL0004:one.TryAcquireAsync(ct)|}) await DoAsync();")]
     [InlineData("var lease = await {|RL0004:one.TryAcquireAsync(ct)|}; await using (lease) await DoAsync();")]
-    public async Task Work_that_runs_whether_or_not_the_lock_was_taken_is_reported(string statements)
+    public async Task Work_that_runs_without_a_null_check_of_the_lease_is_reported(string statements)
     {
-        (await Verify.FoundAsync(Method.With(statements))).ShouldHaveSingleItem().ShouldContain("runs without the lock");
-        await Verify.FoundAsync(Method.With(statements), nullable: false);
+        (await Verify.DiagnosticsAsync(Method.With(statements))).ShouldHaveSingleItem().ShouldContain("runs without the lock");
+        await Verify.DiagnosticsAsync(Method.With(statements), nullable: false);
     }
 
     [Theory]
@@ -22,12 +22,12 @@ public sealed class UncheckedLeaseTests
     [InlineData("await using var lease = await {|RL0004:one.TryAcquireAsync(ct)|}; await DoAsync(lease.FencingToken);")]
     [InlineData("var lease = await {|RL0004:one.TryAcquireAsync(ct)|}; await lease.ReleaseAsync();")]
     [InlineData("await (await {|RL0004:one.TryAcquireAsync(ct)|}).DisposeAsync();")]
-    public async Task Without_nullable_warnings_a_use_of_null_is_reported(string statements)
+    public async Task Lease_dereference_is_reported_only_if_nullable_warnings_are_disabled(string statements)
     {
-        (await Verify.FoundAsync(Method.With(statements), nullable: false)).ShouldHaveSingleItem().ShouldContain("NullReferenceException");
+        (await Verify.DiagnosticsAsync(Method.With(statements), nullable: false)).ShouldHaveSingleItem().ShouldContain("NullReferenceException");
 
         // With nullable warnings, only the compiler reports the problem, as CS8602.
-        await Verify.FoundAsync(Method.With(Unmarked(statements)));
+        await Verify.DiagnosticsAsync(Method.With(Unmarked(statements)));
     }
 
     [Theory]
@@ -43,21 +43,21 @@ public sealed class UncheckedLeaseTests
     [InlineData("await using var lease = await one.TryAcquireAsync(ct); switch (lease) { case null: return; default: await DoAsync(); break; }")]
     [InlineData("await using var lease = await one.AcquireAsync(wait, ct); await DoAsync();")]
     [InlineData("if (await one.TryAcquireAsync(ct) is { } lease) await using (lease) await DoAsync();")]
-    public async Task A_lease_that_is_checked_or_handed_on_is_not(string statements)
+    public async Task Lease_that_is_checked_for_null_or_passed_on_is_not_reported(string statements)
     {
-        await Verify.FoundAsync(Method.With(statements));
-        await Verify.FoundAsync(Method.With(statements), nullable: false);
+        await Verify.DiagnosticsAsync(Method.With(statements));
+        await Verify.DiagnosticsAsync(Method.With(statements), nullable: false);
     }
 
     [Fact]
-    public Task An_exclamation_mark_is_somebodys_word() =>
-        Verify.FoundAsync(Method.With("await using var lease = await one.TryAcquireAsync(ct); lease!.ThrowIfLost();"));
+    public Task Lease_with_the_null_forgiving_operator_is_not_reported() =>
+        Verify.DiagnosticsAsync(Method.With("await using var lease = await one.TryAcquireAsync(ct); lease!.ThrowIfLost();"));
 
     [Theory]
     [InlineData("await using var lease = await {|RL0004:one.TryAcquireAsync(wait, ct)|};", "await using var lease = await one.AcquireAsync(wait, ct);")]
     [InlineData("await using var lease = await {|RL0004:one.TryAcquireAsync(ct)|};", "await using var lease = await one.AcquireAsync(TimeSpan.Zero, ct);")]
     [InlineData("await using var lease = await {|RL0004:one.TryAcquireAsync()|};", "await using var lease = await one.AcquireAsync(TimeSpan.Zero);")]
-    public Task The_fix_is_the_call_that_throws(string statements, string expected) => Verify.FixedAsync(Method.With(statements), Method.With(expected));
+    public Task Code_fix_replaces_TryAcquireAsync_with_AcquireAsync(string statements, string expected) => Verify.CodeFixAsync(Method.With(statements), Method.With(expected));
 
     private static string Unmarked(string statements) => MarkedCode.Read(statements).Text;
 }

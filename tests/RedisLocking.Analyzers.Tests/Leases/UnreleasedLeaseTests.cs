@@ -19,7 +19,7 @@ public sealed class UnreleasedLeaseTests
     [InlineData("var lease = await {|RL0003:one.TryAcquireAsync(ct)|}; if (lease is null) return; await DoAsync();")]
     [InlineData("var lease = await {|RL0003:one.TryAcquireAsync(ct)|}; if (lease is not { }) return; await DoAsync(lease.FencingToken);")]
     [InlineData("var lease = await {|RL0003:one.AcquireAsync(wait, ct)|}; lease.ThrowIfLost(); await DoAsync(lease.Lost);")]
-    public Task A_lease_that_nothing_can_release_is_reported(string statements) => Verify.FoundAsync(Method.With(statements));
+    public Task Lease_that_cannot_be_released_is_reported(string statements) => Verify.DiagnosticsAsync(Method.With(statements));
 
     [Theory]
     [InlineData("await using var lease = await one.AcquireAsync(wait, ct); await DoAsync();")]
@@ -42,7 +42,7 @@ public sealed class UnreleasedLeaseTests
     [InlineData("Func<ValueTask<ILockLease>> take = () => one.AcquireAsync(wait, ct); await DoAsync(take);")]
     [InlineData("await one.RunAsync((lease, stop) => DoAsync(lease.FencingToken), ct);")]
     [InlineData("await (await one.AcquireAsync(wait, ct)).ReleaseAsync();")]
-    public Task A_lease_that_is_released_or_handed_on_is_not(string statements) => Verify.FoundAsync(Method.With(statements));
+    public Task Lease_that_is_released_or_passed_on_is_not_reported(string statements) => Verify.DiagnosticsAsync(Method.With(statements));
 
     [Theory]
     [InlineData("await session.Mutex(\"a\").AcquireAsync(TimeSpan.Zero);")]
@@ -53,7 +53,7 @@ public sealed class UnreleasedLeaseTests
     [InlineData("await {|RL0003:provider.AllOf(provider.Mutex(\"a\"), provider.Mutex(\"b\")).AcquireAsync(TimeSpan.Zero)|};")]
     [InlineData("var one = provider.Mutex(\"a\"); await {|RL0003:one.AcquireAsync(TimeSpan.Zero)|};")]
     [InlineData("var one = session.Mutex(\"a\"); one = provider.Mutex(\"a\"); await {|RL0003:one.AcquireAsync(TimeSpan.Zero)|};")]
-    public Task A_lease_of_a_session_is_released_by_the_end_of_the_session(string statements) => Verify.FoundAsync(
+    public Task Unreleased_session_lease_is_not_reported(string statements) => Verify.DiagnosticsAsync(
         $$"""
         public static class Work
         {
@@ -66,7 +66,7 @@ public sealed class UnreleasedLeaseTests
         """);
 
     [Fact]
-    public Task A_lease_that_a_field_a_property_or_the_caller_gets_is_theirs() => Verify.FoundAsync(
+    public Task Lease_that_is_stored_in_a_field_or_returned_is_not_reported() => Verify.DiagnosticsAsync(
         """
         public sealed class Owner(IDistributedLock one)
         {
@@ -87,7 +87,7 @@ public sealed class UnreleasedLeaseTests
         """);
 
     [Fact]
-    public Task An_acquire_of_something_else_is_not_ours() => Verify.FoundAsync(
+    public Task AcquireAsync_of_an_unrelated_type_is_not_reported() => Verify.DiagnosticsAsync(
         """
         public sealed class Gate
         {
@@ -98,7 +98,7 @@ public sealed class UnreleasedLeaseTests
         """);
 
     [Fact]
-    public Task A_lock_of_the_users_own_is_one_too() => Verify.FoundAsync(
+    public Task Discarded_lease_of_a_custom_lock_implementation_is_reported() => Verify.DiagnosticsAsync(
         """
         public abstract class Own : IDistributedLock
         {
@@ -115,11 +115,11 @@ public sealed class UnreleasedLeaseTests
     [InlineData("var mine = await {|RL0003:one.AcquireAsync(wait, ct)|};", "await using var mine = await one.AcquireAsync(wait, ct);")]
     [InlineData("// why\nILockLease mine = await {|RL0003:one.AcquireAsync(wait, ct)|};", "// why\nawait using ILockLease mine = await one.AcquireAsync(wait, ct);")]
     [InlineData("var lease = 1;\nawait {|RL0003:one.AcquireAsync(wait, ct)|};\nawait DoAsync(lease);", "var lease = 1;\nawait using var lease2 = await one.AcquireAsync(wait, ct);\nawait DoAsync(lease);")]
-    public Task The_fix_is_await_using(string statements, string expected) => Verify.FixedAsync(Method.With(statements), Method.With(expected));
+    public Task Code_fix_declares_the_lease_with_await_using(string statements, string expected) => Verify.CodeFixAsync(Method.With(statements), Method.With(expected));
 
     [Theory]
     [InlineData("if (wait > TimeSpan.Zero) await {|RL0003:one.AcquireAsync(wait, ct)|};")]
     [InlineData("_ = {|RL0003:one.AcquireAsync(wait, ct)|}.AsTask();")]
     [InlineData("var token = (await {|RL0003:one.AcquireAsync(wait, ct)|}).FencingToken; await DoAsync(token);")]
-    public Task Where_it_is_not_mechanical_there_is_no_fix(string statements) => Verify.NotFixedAsync(Method.With(statements));
+    public Task No_code_fix_is_offered_where_a_using_declaration_is_not_possible(string statements) => Verify.NoCodeFixAsync(Method.With(statements));
 }

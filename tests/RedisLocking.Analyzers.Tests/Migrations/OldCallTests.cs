@@ -21,7 +21,7 @@ public sealed class OldCallTests
     [InlineData(
         "await using var redLock = await {|RL0008:factory.CreateLockAsync(\"a\", expiry, wait, retry, ct)|}; if (!redLock.IsAcquired) return; Work();",
         "await using var redLock = await locks.Mutex(\"a\", new LeaseOptions { Ttl = expiry }).TryAcquireAsync(wait, ct); if (redLock is null) return; Work();")]
-    public Task A_call_with_a_counterpart_is_replaced_by_it(string statements, string expected) => Verify.FixedAsync(In(statements), In(expected));
+    public Task Code_fix_replaces_an_old_library_call_with_its_equivalent(string statements, string expected) => Verify.CodeFixAsync(CreateSource(statements), CreateSource(expected));
 
     [Theory]
     [InlineData("Medallion.Threading.IDistributedSynchronizationHandle handle = await old.AcquireLockAsync(\"a\"); await handle.DisposeAsync();")]
@@ -33,11 +33,11 @@ public sealed class OldCallTests
     [InlineData("var one = old.CreateLock(\"a\"); await using (await one.AcquireAsync()) Work();")]
     [InlineData("ILockProvider others = locks; await using (await old.AcquireLockAsync(\"a\")) Work(); Keep(others);")]
     [InlineData("using (old.AcquireLock(\"a\")) Work();")]
-    public Task A_call_that_needs_more_than_a_replacement_is_not_reported(string statements) => Verify.FoundAsync(In(statements));
+    public Task Old_library_call_without_a_simple_equivalent_is_not_reported(string statements) => Verify.DiagnosticsAsync(CreateSource(statements));
 
     [Fact]
-    public Task A_static_method_cannot_use_the_provider_of_an_object() =>
-        Verify.FoundAsync(
+    public Task Old_library_call_in_a_static_method_is_not_reported_if_the_provider_is_an_instance_field() =>
+        Verify.DiagnosticsAsync(
             """
             using Medallion.Threading;
 
@@ -56,8 +56,8 @@ public sealed class OldCallTests
             """);
 
     [Fact]
-    public Task A_method_of_an_object_uses_the_provider_of_the_object() =>
-        Verify.FixedAsync(Shop("{|RL0008:old.AcquireLockAsync(\"a\", wait)|}"), Shop("_locks.Mutex(\"a\").AcquireAsync(wait)"));
+    public Task Code_fix_uses_the_provider_field_in_an_instance_method() =>
+        Verify.CodeFixAsync(Shop("{|RL0008:old.AcquireLockAsync(\"a\", wait)|}"), Shop("_locks.Mutex(\"a\").AcquireAsync(wait)"));
 
     private static string Shop(string acquire) =>
         $$"""
@@ -76,7 +76,7 @@ public sealed class OldCallTests
 
         """;
 
-    private static string In(string statements) =>
+    private static string CreateSource(string statements) =>
         $$"""
         using Medallion.Threading;
         using RedLockNet;

@@ -15,15 +15,15 @@ public sealed class EndpointCallTests
     [InlineData(Inner, $"public Task<string> Outer() => Task.Run(() => {Call});", "Locked")]
     [InlineData("[Idempotent] public void Inner() { }", $"public void Outer() => {Call};", "Idempotent")]
     [InlineData("""[Locked("a"), Fenced<int>] public void Inner() { }""", $"""[Locked("a")] public void Outer() => {Call};""", "Fenced")]
-    public async Task An_action_that_calls_an_action_with_an_attribute_that_it_lacks_is_reported(string inner, string outer, string attribute) =>
-        (await Verify.FoundAsync($"public class Orders : ControllerBase {{ {inner} {outer} }} {FencedAttributeTests.Attribute}")).ShouldHaveSingleItem()
+    public async Task Call_to_another_action_is_reported_if_the_caller_lacks_its_attribute(string inner, string outer, string attribute) =>
+        (await Verify.DiagnosticsAsync($"public class Orders : ControllerBase {{ {inner} {outer} }} {FencedAttributeTests.Attribute}")).ShouldHaveSingleItem()
             .ShouldBe($"Nothing reads [{attribute}] on Inner in this call; put it on the calling endpoint too");
 
     [Theory]
     [InlineData($"""app.MapPost("/old", () => {Call});""")]
     [InlineData($"""app.MapPost("/old", Outer); string Outer() => {Call};""")]
     [InlineData($"""app.MapPost("/old", () => {Call}); app.MapPost("/other", () => 1).RequireLock("b");""")]
-    public Task A_mapped_handler_is_reported_too(string statements) => Verify.FoundAsync(Routes(statements));
+    public Task Call_to_a_locked_handler_from_an_unlocked_endpoint_is_reported(string statements) => Verify.DiagnosticsAsync(Routes(statements));
 
     [Theory]
     [InlineData("""app.MapPost("/old", [Locked("a")] () => Inner());""")]
@@ -34,7 +34,7 @@ public sealed class EndpointCallTests
     [InlineData("""app.MapPost("/old", () => Inner()).WithMetadata(new LockedAttribute("a"));""")]
     [InlineData("""app.MapPost("/old", async (IDistributedLock one) => { await using var held = await one.AcquireAsync(TimeSpan.Zero); Inner(); });""")]
     [InlineData("Inner();")]
-    public Task A_handler_that_may_have_the_lock_is_not(string statements) => Verify.FoundAsync(Routes(statements));
+    public Task Call_to_a_locked_handler_is_not_reported_if_the_caller_might_hold_the_lock(string statements) => Verify.DiagnosticsAsync(Routes(statements));
 
     [Theory]
     [InlineData($$"""public class Orders : ControllerBase { {{Inner}} [Locked("b")] public string Outer() => Inner(); }""")]
@@ -47,10 +47,10 @@ public sealed class EndpointCallTests
     [InlineData($"""{Orders} [Locked("b")] public class New : Orders;""")]
     [InlineData($"[assembly: ReadsLockAttributes(AttributePlaces.Services)] {Orders}")]
     [InlineData($$"""{{Orders}} class Routes { void Add(WebApplication app) => app.MapControllers().RequireLock("a"); }""")]
-    public Task Other_callers_are_not(string source) => Verify.FoundAsync(source);
+    public Task Call_to_a_locked_action_is_not_reported_unless_the_caller_is_an_unprotected_endpoint(string source) => Verify.DiagnosticsAsync(source);
 
     [Fact]
-    public Task A_method_that_is_no_endpoint_is_reported_only_at_its_attribute() => Verify.FoundAsync(
+    public Task Locked_method_that_is_not_an_endpoint_is_reported_only_at_its_attribute() => Verify.DiagnosticsAsync(
         """public class Orders : ControllerBase { [{|RL0009:Locked("a")|}] void Inner() { } public void Outer() => Inner(); }""");
 
     private static string Routes(string statements) =>

@@ -23,9 +23,9 @@ public sealed class FencedAttributeTests
     [InlineData($"class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel {{ [{Fenced}] public void OnPost() {{ }} }}", "put it on the class of the page")]
     [InlineData($"record Pay : IRequest; [{Fenced}] class Handler : IRequestHandler<Pay> {{ public Task Handle(Pay request, CancellationToken ct) => Task.CompletedTask; }}", "put it on the request")]
     [InlineData($"[{Fenced}] record Pay(int Id);", "and declare [assembly: ReadsLockAttributes(AttributePlaces.Messages)]")]
-    public async Task A_place_that_nothing_reads_is_reported_even_if_the_application_reads_its_locks(string source, string advice)
+    public async Task Misplaced_Fenced_attribute_is_reported_even_if_the_application_reads_lock_attributes(string source, string advice)
     {
-        var message = (await Verify.FoundAsync($"[assembly: ReadsLockAttributes(AttributePlaces.Services)] {source} {Attribute}")).ShouldHaveSingleItem();
+        var message = (await Verify.DiagnosticsAsync($"[assembly: ReadsLockAttributes(AttributePlaces.Services)] {source} {Attribute}")).ShouldHaveSingleItem();
 
         message.ShouldStartWith("Nothing reads [Fenced] on ");
         message.ShouldEndWith(advice);
@@ -37,5 +37,5 @@ public sealed class FencedAttributeTests
     [InlineData("""static class Routes { static void Map(WebApplication app) => app.MapPost("/", [Idempotent, Fenced<int>] () => 1); }""")]
     [InlineData("""[assembly: ReadsLockAttributes(AttributePlaces.Messages)] [Locked("a"), Fenced<int>] record Pay;""")]
     [InlineData("""class FencedAttribute : Attribute; class Garden { [Fenced] public void Dig() { } }""")]
-    public Task Other_places_and_other_attributes_are_not_reported(string source) => Verify.FoundAsync($"{source} {Attribute}");
+    public Task Supported_Fenced_attributes_and_unrelated_attributes_are_not_reported(string source) => Verify.DiagnosticsAsync($"{source} {Attribute}");
 }

@@ -19,11 +19,11 @@ public sealed class MissingRegistrationTests
     [InlineData("""app.MapPost("/", () => 1).{|RL0010:RequireIdempotency|}();""", ".AddEndpointLocking()")]
     [InlineData("""public class Orders : ControllerBase { [{|RL0010:Locked("a")|}] public void Pay() { } }""", ".AddEndpointLocking()")]
     [InlineData("""[{|RL0010:Locked("a")|}] public class Chat : Microsoft.AspNetCore.SignalR.Hub;""", ".AddEndpointLocking()")]
-    public async Task An_endpoint_is_reported_until_it_has_its_registration(string source, string registration)
+    public async Task Locked_endpoint_is_reported_only_without_its_registration(string source, string registration)
     {
-        (await Verify.FoundInProgramAsync(Program("", source))).ShouldHaveSingleItem()
+        (await Verify.ProgramDiagnosticsAsync(Program("", source))).ShouldHaveSingleItem()
             .ShouldEndWith("on an endpoint; call builder.Services.AddEndpointLocking()");
-        await Verify.FoundInProgramAsync(Program(registration, Unmarked(source)));
+        await Verify.ProgramDiagnosticsAsync(Program(registration, Unmarked(source)));
     }
 
     [Theory]
@@ -31,7 +31,7 @@ public sealed class MissingRegistrationTests
     [InlineData(".AddMediatRLocking()", Lambda)]
     [InlineData(".AddLocking()", """app.MapPost("/", [Locked("a"), {|RL0010:Idempotent|}] () => 1);""")]
     [InlineData(AddMediatR + ".AddEndpointLocking()", Request)]
-    public Task A_registration_for_something_else_does_not_count(string services, string source) => Verify.FoundInProgramAsync(Program(services, source));
+    public Task Unrelated_registration_does_not_suppress_RL0010(string services, string source) => Verify.ProgramDiagnosticsAsync(Program(services, source));
 
     [Theory]
     [InlineData(Request, ".AddMediatRLocking()")]
@@ -39,20 +39,20 @@ public sealed class MissingRegistrationTests
     [InlineData(Request, ".AddSingleton(typeof(IPipelineBehavior<,>), typeof(LockingBehavior<,>))")]
     [InlineData("record Pay : IRequest, {|RL0010:ILockedRequest|} { public LockName LockName => default; }", ".AddMediatRLocking()")]
     [InlineData("[{|RL0010:Locked|}] record Pay : IRequest, ILockedRequest { public LockName LockName => default; }", ".AddMediatRLocking()")]
-    public async Task A_request_is_reported_until_it_has_its_registration(string source, string registration)
+    public async Task Locked_request_is_reported_only_without_its_registration(string source, string registration)
     {
-        (await Verify.FoundInProgramAsync(Program(AddMediatR, source))).ShouldHaveSingleItem().ShouldEndWith("call builder.Services.AddMediatRLocking()");
-        await Verify.FoundInProgramAsync(Program(AddMediatR + registration, Unmarked(source)));
+        (await Verify.ProgramDiagnosticsAsync(Program(AddMediatR, source))).ShouldHaveSingleItem().ShouldEndWith("call builder.Services.AddMediatRLocking()");
+        await Verify.ProgramDiagnosticsAsync(Program(AddMediatR + registration, Unmarked(source)));
     }
 
     [Fact]
-    public async Task The_misplaced_parenthesis_is_explained() =>
-        (await Verify.FoundInProgramAsync(Program(AddMediatR + ".AddLocking()", Request)))
+    public async Task RL0010_explains_that_AddLocking_must_be_inside_AddMediatR() =>
+        (await Verify.ProgramDiagnosticsAsync(Program(AddMediatR + ".AddLocking()", Request)))
             .ShouldHaveSingleItem().ShouldEndWith("AddLocking() outside of AddMediatR(…) is only for endpoints");
 
     [Fact]
-    public async Task A_missing_package_is_named() =>
-        (await Verify.FoundInProgramAsync(
+    public async Task RL0010_includes_the_name_of_a_missing_package() =>
+        (await Verify.ProgramDiagnosticsAsync(
             Program("", Lambda),
             project => project.WithMetadataReferences(
                 project.MetadataReferences.Where(reference => Path.GetFileName(reference.Display) != "RedisLocking.AspNetCore.dll"))))
@@ -61,44 +61,44 @@ public sealed class MissingRegistrationTests
     [Theory]
     [InlineData("Endpoints", Lambda + "record Pay;")]
     [InlineData("MediatRRequests", Request)]
-    public async Task Only_the_declaration_of_the_place_ends_it(string place, string source)
+    public async Task Only_the_matching_ReadsLockAttributes_value_suppresses_RL0010(string place, string source)
     {
-        await Verify.FoundInProgramAsync($"[assembly: ReadsLockAttributes(~AttributePlaces.{place})] {Program(AddMediatR, source)}");
-        await Verify.FoundInProgramAsync($"[assembly: ReadsLockAttributes(AttributePlaces.{place})] {Program(AddMediatR, Unmarked(source))}");
+        await Verify.ProgramDiagnosticsAsync($"[assembly: ReadsLockAttributes(~AttributePlaces.{place})] {Program(AddMediatR, source)}");
+        await Verify.ProgramDiagnosticsAsync($"[assembly: ReadsLockAttributes(AttributePlaces.{place})] {Program(AddMediatR, Unmarked(source))}");
     }
 
     [Theory]
     [InlineData("class Own { object? Read(Endpoint endpoint) => endpoint.Metadata.GetMetadata<LockedAttribute>(); }")]
     [InlineData("class Elsewhere { void Add(IServiceCollection services) => LockingServiceCollectionExtensions.AddEndpointLocking(services); }")]
     [InlineData("class Tests { [Xunit.Fact] public void Runs() { } }")]
-    public Task A_project_with_a_reader_or_with_tests_is_left_alone(string types) => Verify.FoundInProgramAsync(Program("", Unmarked(Lambda) + types));
+    public Task RL0010_is_not_reported_in_a_project_with_a_custom_reader_or_tests(string types) => Verify.ProgramDiagnosticsAsync(Program("", Unmarked(Lambda) + types));
 
     [Fact]
-    public Task A_class_library_is_left_alone() => Verify.FoundAsync($"class Host {{ void Run() {{ {Program("", Unmarked(Lambda))} }} }}");
+    public Task RL0010_is_not_reported_in_a_class_library() => Verify.DiagnosticsAsync($"class Host {{ void Run() {{ {Program("", Unmarked(Lambda))} }} }}");
 
     [Fact]
-    public Task An_executable_that_hosts_nothing_is_left_alone() =>
-        Verify.FoundInProgramAsync($"""Console.WriteLine(); [Locked("a")] public class Orders : ControllerBase; {Unmarked(Request)}""");
+    public Task RL0010_is_not_reported_in_an_executable_without_a_host() =>
+        Verify.ProgramDiagnosticsAsync($"""Console.WriteLine(); [Locked("a")] public class Orders : ControllerBase; {Unmarked(Request)}""");
 
     [Theory]
     [InlineData(LibraryForm.Source)]
     [InlineData(LibraryForm.ReferenceAssembly)]
     [InlineData(LibraryForm.Package)]
-    public Task A_library_may_have_the_registration(LibraryForm form) => Verify.FoundInProgramAsync(
+    public Task RL0010_is_not_reported_if_a_library_might_contain_the_registration(LibraryForm form) => Verify.ProgramDiagnosticsAsync(
         Program(".AddShop()", Unmarked(Lambda)),
         project => project.WithLibrary(
             form, "public static class Shop { public static void AddShop(this IServiceCollection services) => services.AddEndpointLocking(); }"));
 
     [Fact]
-    public Task A_package_that_does_not_use_RedisLocking_cannot_have_it() => Verify.FoundInProgramAsync(
+    public Task RL0010_is_reported_despite_a_package_that_does_not_use_RedisLocking() => Verify.ProgramDiagnosticsAsync(
         Program(".AddShop()", Lambda),
         project => project.WithLibrary(LibraryForm.Package, "public static class Shop { public static void AddShop(this IServiceCollection services) { } }"));
 
     [Fact]
-    public async Task An_editor_gets_both_rules_from_the_analysis_of_one_file()
+    public async Task RL0009_and_RL0010_are_reported_by_single_file_analysis()
     {
         using var workspace = new AdhocWorkspace();
-        var project = AnalyzedCode.MakeProject(workspace, Program("", Unmarked(Lambda) + """[Locked("a")] record Pay;""")).AsExecutable();
+        var project = AnalyzedCode.CreateProject(workspace, Program("", Unmarked(Lambda) + """[Locked("a")] record Pay;""")).AsExecutable();
         var model = (await project.Documents.Last().GetSemanticModelAsync())!;
 
         var found = await model.Compilation.WithAnalyzers(AnalyzedCode.Analyzers)

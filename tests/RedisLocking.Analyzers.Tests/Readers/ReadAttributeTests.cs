@@ -25,10 +25,10 @@ public sealed class ReadAttributeTests
     [InlineData("""class Orders { public Delegate Handler => Pay; [Locked("a")] static int Pay() => 1; }""")]
     [InlineData("""class Orders : ControllerBase { public static void Map(WebApplication app) => app.MapPost("/", Pay); [Locked("a")] static int Pay() => 1; }""")]
     [InlineData("""app.MapPost("/", typeof(Orders).GetMethod("Pay")!.CreateDelegate<Action>()); class Orders { [Locked("a")] public static void Pay() { } }""")]
-    public Task A_function_that_may_be_a_handler(string source) => Verify.FoundInProgramAsync(Start + source);
+    public Task Attribute_on_a_possible_handler_function_is_not_reported(string source) => Verify.ProgramDiagnosticsAsync(Start + source);
 
     [Fact]
-    public Task A_method_that_a_generated_file_maps() => Verify.FoundInProgramAsync(
+    public Task Attribute_on_a_method_that_generated_code_maps_is_not_reported() => Verify.ProgramDiagnosticsAsync(
         Start + """class Orders { [Locked("a")] public static int Pay() => 1; }""",
         project => project.AddDocument("Routes.g.cs", """class Routes { void Map(WebApplication app) => app.MapPost("/", Orders.Pay); }""").Project);
 
@@ -54,12 +54,12 @@ public sealed class ReadAttributeTests
     [InlineData("""app.MapPost("/", () => 1).WithLockAttributesOf(typeof(Pay<>)); [Locked("a")] class Pay<T>;""")]
     [InlineData("""void Map(Type type) => app.MapPost("/", () => 1).WithLockAttributesOf(type); [Idempotent] record Pay : IRequest;""")]
     [InlineData("""app.MapPost("/", () => 1).WithMetadata(typeof(Pay).GetCustomAttributes(true)); [Idempotent] record Pay : IRequest;""")]
-    public Task A_class_of_endpoints(string source) => Verify.FoundInProgramAsync(Start + source);
+    public Task Attribute_on_an_endpoint_class_is_not_reported(string source) => Verify.ProgramDiagnosticsAsync(Start + source);
 
     [Theory]
     [InlineData("""[Locked("a")] record Pay : IRequest<int>; [Locked("a")] record struct Watch : IStreamRequest<int>;""")]
     [InlineData("""[Locked("a")] record Base; record Middle : Base; class Outer { record Pay : Middle, IRequest; }""")]
-    public Task A_request(string source) => Verify.FoundInProgramAsync(Start + source);
+    public Task Attribute_on_a_MediatR_request_is_not_reported(string source) => Verify.ProgramDiagnosticsAsync(Start + source);
 
     [Theory]
     [InlineData("""public static class Orders { [Locked("a")] public static void Pay() { } }""")]
@@ -67,14 +67,14 @@ public sealed class ReadAttributeTests
     [InlineData("""[Locked("a")] public abstract class Base { [Idempotent] public void Pay() { } }""")]
     [InlineData("""[Locked("a")] public class PayEndpoint { [Idempotent] public void Handle() { } }""")]
     [InlineData("""[assembly: System.Runtime.CompilerServices.InternalsVisibleTo("Web")] class Orders { [Locked("a")] internal static void Pay() { } }""")]
-    public Task What_another_project_may_map_or_extend(string source) => Verify.FoundAsync(source);
+    public Task Attribute_on_a_member_that_another_project_might_map_or_extend_is_not_reported(string source) => Verify.DiagnosticsAsync(source);
 
     [Theory]
     [InlineData("""class Orders { [Locked("a")] void Pay() { } object? Read(Endpoint endpoint) => endpoint.Metadata.GetMetadata<LockedAttribute>(); }""")]
     [InlineData("""class Orders { [Idempotent] void Pay() { } bool Read(object attribute) => attribute is RedisLocking.IdempotentAttribute; }""")]
     [InlineData("""[Locked("a")] record Pay; class Filter(IMessageLocks locks);""")]
     [InlineData("""class Orders { [Locked] void Pay() { } class LockedAttribute : Attribute; }""")]
-    public Task An_attribute_that_the_project_reads_or_defines(string source) => Verify.FoundAsync(source);
+    public Task Attribute_that_the_project_reads_or_defines_is_not_reported(string source) => Verify.DiagnosticsAsync(source);
 
     [Theory]
     [InlineData(LibraryForm.Source, "public class Filter(ILockProvider locks);")]
@@ -82,6 +82,6 @@ public sealed class ReadAttributeTests
     [InlineData(LibraryForm.ReferenceAssembly, "public class Filter(IMessageLocks locks);")]
     [InlineData(LibraryForm.ReferenceAssembly, "[assembly: ReadsLockAttributes(AttributePlaces.Messages)]")]
     [InlineData(LibraryForm.Package, "class Filter { object Find(System.IServiceProvider services) => services.GetService<ILockProvider>(); }")]
-    public Task An_attribute_that_a_library_may_read(LibraryForm form, string library) =>
-        Verify.FoundAsync("""[Locked("a")] record Pay;""", change: project => project.WithLibrary(form, library));
+    public Task Attribute_that_a_library_might_read_is_not_reported(LibraryForm form, string library) =>
+        Verify.DiagnosticsAsync("""[Locked("a")] record Pay;""", change: project => project.WithLibrary(form, library));
 }

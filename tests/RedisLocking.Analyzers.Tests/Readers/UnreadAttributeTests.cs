@@ -7,7 +7,7 @@ public sealed class UnreadAttributeTests
 {
     private const string Locked = """{|RL0009:Locked("a")|}""";
     private const string Idempotent = "{|RL0009:Idempotent|}";
-    private const string TakeLock = "acquire the lock in the method with locks.Mutex(name).RunAsync(…)";
+    private const string AcquireLock = "acquire the lock in the method with locks.Mutex(name).RunAsync(…)";
     private const string Handle = "public Task Handle(Pay request, CancellationToken ct) => Task.CompletedTask;";
     private const string Route = """Microsoft.AspNetCore.Components.Route("/pay")""";
     private const string Component = "Microsoft.AspNetCore.Components.ComponentBase";
@@ -24,12 +24,12 @@ public sealed class UnreadAttributeTests
         { $"[{Locked}] public record Pay(int Id);", AttributePlaces.Messages, "run the message through IMessageLocks in its pipeline, and declare [assembly:" },
         { $"[{Locked}] public class Pay {{ public int Id {{ get; set; }} }}", AttributePlaces.Messages, "IMessageLocks" },
         { $"[{Locked}] class Pay : ILockedMessage {{ public LockName LockName => Name(); LockName Name() => default; }}", AttributePlaces.Messages, "IMessageLocks" },
-        { $"[{Locked}] public class Orders {{ public void Pay() {{ }} }}", AttributePlaces.Services, TakeLock },
-        { $"[{Locked}] public abstract class Job : Microsoft.Extensions.Hosting.BackgroundService;", AttributePlaces.Services, TakeLock },
-        { $"public class Orders {{ [{Locked}] public void Pay() {{ }} }}", AttributePlaces.Services, TakeLock },
+        { $"[{Locked}] public class Orders {{ public void Pay() {{ }} }}", AttributePlaces.Services, AcquireLock },
+        { $"[{Locked}] public abstract class Job : Microsoft.Extensions.Hosting.BackgroundService;", AttributePlaces.Services, AcquireLock },
+        { $"public class Orders {{ [{Locked}] public void Pay() {{ }} }}", AttributePlaces.Services, AcquireLock },
         { $"public class Orders {{ [{Idempotent}] public void Pay() {{ }} }}", AttributePlaces.Services, "only endpoints can be idempotent" },
-        { $"public interface IOrders {{ [{Locked}] void Pay(); }}", AttributePlaces.Services, TakeLock },
-        { $"class Chat : Microsoft.AspNetCore.SignalR.Hub {{ [{Locked}] public void Send() {{ }} }}", AttributePlaces.Services, $"on a method of a hub; {TakeLock}" },
+        { $"public interface IOrders {{ [{Locked}] void Pay(); }}", AttributePlaces.Services, AcquireLock },
+        { $"class Chat : Microsoft.AspNetCore.SignalR.Hub {{ [{Locked}] public void Send() {{ }} }}", AttributePlaces.Services, $"on a method of a hub; {AcquireLock}" },
         { $"public class Orders : ControllerBase {{ [{Locked}, HttpPost] private void Pay() {{ }} }}", AttributePlaces.Services, "put it on the action" },
         { $"class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel {{ [{Idempotent}] public void OnPost() {{ }} }}", AttributePlaces.Services, "put it on the class of the page" },
         { $"[{Route}, {Locked}, Server] class Pay : {Component}; {Mode}", AttributePlaces.Services, "component; acquire the lock in the event handler" },
@@ -40,19 +40,19 @@ public sealed class UnreadAttributeTests
 
     [Theory]
     [MemberData(nameof(Places))]
-    public async Task The_message_says_what_to_do_and_only_the_declaration_of_the_place_ends_it(string source, AttributePlaces place, string advice)
+    public async Task RL0009_gives_advice_and_is_suppressed_only_by_the_matching_ReadsLockAttributes_value(string source, AttributePlaces place, string advice)
     {
-        var message = (await Verify.FoundAsync($"[assembly: ReadsLockAttributes(~AttributePlaces.{place})] {source}")).ShouldHaveSingleItem();
+        var message = (await Verify.DiagnosticsAsync($"[assembly: ReadsLockAttributes(~AttributePlaces.{place})] {source}")).ShouldHaveSingleItem();
 
         message.ShouldContain(advice);
         message.ShouldEndWith($"declare [assembly: ReadsLockAttributes(AttributePlaces.{place})]");
-        await Verify.FoundAsync($"[assembly: ReadsLockAttributes(AttributePlaces.{place})] {MarkedCode.Read(source).Text}");
+        await Verify.DiagnosticsAsync($"[assembly: ReadsLockAttributes(AttributePlaces.{place})] {MarkedCode.Read(source).Text}");
     }
 
     [Theory]
     [InlineData("Messages")]
     [InlineData("Services")]
-    public Task A_type_that_may_also_be_a_message_accepts_either_declaration(string place) => Verify.FoundAsync(
+    public Task Type_that_might_be_a_service_or_a_message_accepts_either_ReadsLockAttributes_value(string place) => Verify.DiagnosticsAsync(
         $$"""
         [assembly: ReadsLockAttributes(AttributePlaces.{{place}})]
         [Locked("a")] class Pay { public int Id { get; set; } public void Validate() { } }
@@ -62,7 +62,7 @@ public sealed class UnreadAttributeTests
     [Theory]
     [InlineData("Pay.razor", Locked)]
     [InlineData("Pay.proto", """Locked("a")""")]
-    public Task Of_generated_code_only_that_of_a_razor_file_is_read(string file, string attribute) => Verify.FoundAsync(
+    public Task Generated_code_is_analyzed_only_if_it_comes_from_a_razor_file(string file, string attribute) => Verify.DiagnosticsAsync(
         $$"""
         // <auto-generated/>
         #line 1 "{{file}}"
@@ -70,17 +70,17 @@ public sealed class UnreadAttributeTests
         """);
 
     [Fact]
-    public Task A_static_page_of_Blazor_and_its_base_class_are_endpoints() =>
-        Verify.FoundAsync($"""[Locked("a")] class _Imports; [Locked("a")] class Page : {Component}; [{Route}, Idempotent] class Pay : Page;""");
+    public Task Attribute_on_a_static_Blazor_page_or_its_base_class_is_not_reported() =>
+        Verify.DiagnosticsAsync($"""[Locked("a")] class _Imports; [Locked("a")] class Page : {Component}; [{Route}, Idempotent] class Pay : Page;""");
 
     [Fact]
-    public async Task A_notification_is_reported() =>
-        (await Verify.FoundAsync($"[{Locked}] record Paid : INotification;")).ShouldHaveSingleItem().ShouldBe(
+    public async Task Locked_notification_is_reported() =>
+        (await Verify.DiagnosticsAsync($"[{Locked}] record Paid : INotification;")).ShouldHaveSingleItem().ShouldBe(
             "Nothing reads [Locked] on a notification; let its handlers send a request with the lock; "
             + "if your own code reads it, declare [assembly: ReadsLockAttributes(AttributePlaces.Services)]");
 
     [Fact]
-    public Task A_function_that_is_only_called_is_reported() => Verify.FoundInProgramAsync(
+    public Task Locked_function_that_is_only_called_directly_is_reported() => Verify.ProgramDiagnosticsAsync(
         $$"""
         var pay = [{{Locked}}] () => 1;
         Console.WriteLine(pay() + pay.Invoke() + Refund() + Orders.Cancel() + nameof(Orders.Cancel));
@@ -93,7 +93,7 @@ public sealed class UnreadAttributeTests
         """);
 
     [Fact]
-    public Task What_MVC_does_not_take_for_an_action_is_reported() => Verify.FoundAsync(
+    public Task Locked_controller_method_that_is_not_an_action_is_reported() => Verify.DiagnosticsAsync(
         $$"""
         public class Base : ControllerBase { [NonAction] public virtual void Help() { } }
         public class Orders : Base
@@ -105,21 +105,21 @@ public sealed class UnreadAttributeTests
         """);
 
     [Fact]
-    public Task A_minimal_API_does_not_read_the_class_of_its_handlers() => Verify.FoundAsync(
+    public Task Attribute_on_the_class_of_minimal_API_handlers_is_reported() => Verify.DiagnosticsAsync(
         $$"""[{{Locked}}] static class Orders { static void Map(WebApplication app) => app.MapPost("/", Pay); static void Pay() { } }""");
 
     [Fact]
-    public Task A_reader_of_one_attribute_does_not_read_the_other() => Verify.FoundAsync(
+    public Task Reading_Locked_does_not_suppress_RL0009_for_Idempotent() => Verify.DiagnosticsAsync(
         $$"""[Locked("a"), {{Idempotent}}] record Pay { static object Type = typeof(LockedAttribute); }""");
 
     [Fact]
-    public Task Creating_an_attribute_or_using_message_locks_reads_no_method() => Verify.FoundAsync(
+    public Task Creating_an_attribute_or_using_IMessageLocks_does_not_suppress_RL0009_on_a_method() => Verify.DiagnosticsAsync(
         """class Orders(IMessageLocks locks) { object _locked = new LockedAttribute("a"); [{|RL0009:RedisLocking.LockedAttribute("a")|}] void Pay() { } }""");
 
     [Theory]
     [InlineData(LibraryForm.Source)]
     [InlineData(LibraryForm.ReferenceAssembly)]
     [InlineData(LibraryForm.Package)]
-    public Task A_library_that_only_applies_the_attribute_is_no_reader(LibraryForm form) => Verify.FoundAsync(
+    public Task Library_that_only_applies_the_attribute_does_not_suppress_RL0009(LibraryForm form) => Verify.DiagnosticsAsync(
         $"[{Locked}] record Refund;", change: project => project.WithLibrary(form, """[Locked("a")] public record Pay : MediatR.IRequest;"""));
 }

@@ -23,29 +23,29 @@ public sealed class FastEndpointsRequestTests
     [InlineData($"{Cart} class Checkout : FastEndpoints.Endpoint<Cart, string>;")]
     [InlineData($"{Cart} abstract class Base<T> : FastEndpoints.Endpoint<T>; class Checkout : Base<Cart>;")]
     [InlineData($"{Cart} record BigCart() : Cart(1); class Checkout : FastEndpoints.Endpoint<BigCart>;")]
-    public Task A_lock_on_the_request_of_an_endpoint_is_read(string source) => Verify.FoundAsync($"{source} {Framework}");
+    public Task Lock_on_a_FastEndpoints_request_is_not_reported(string source) => Verify.DiagnosticsAsync($"{source} {Framework}");
 
     [Fact]
-    public Task A_lock_on_its_response_is_not() =>
-        Verify.FoundAsync($$"""[{|RL0009:Locked("a")|}] record Cart; class Checkout : FastEndpoints.Endpoint<string, Cart>; {{Framework}}""");
+    public Task Lock_on_a_FastEndpoints_response_is_reported() =>
+        Verify.DiagnosticsAsync($$"""[{|RL0009:Locked("a")|}] record Cart; class Checkout : FastEndpoints.Endpoint<string, Cart>; {{Framework}}""");
 
     [Theory]
     [InlineData("Idempotent")]
     [InlineData("Fenced<int>")]
-    public async Task The_other_attributes_belong_on_the_endpoint(string attribute) =>
-        (await Verify.FoundAsync($"[{{|RL0009:{attribute}|}}] {Cart} {Checkout} {FencedAttributeTests.Attribute} {Framework}"))
+    public async Task Idempotent_or_Fenced_on_a_FastEndpoints_request_is_reported(string attribute) =>
+        (await Verify.DiagnosticsAsync($"[{{|RL0009:{attribute}|}}] {Cart} {Checkout} {FencedAttributeTests.Attribute} {Framework}"))
             .ShouldHaveSingleItem().ShouldContain("on a request of FastEndpoints; put it on the class of the endpoint");
 
     [Theory]
     [InlineData("{id}")]
     [InlineData("{body:Id}")]
-    public Task Its_placeholders_are_properties(string placeholder) =>
-        Verify.FoundAsync($$"""[Locked({|RL0002:"cart:{{placeholder}}"|})] record Cart(int Id); {{Checkout}} {{Framework}}""");
+    public Task Placeholder_that_is_not_a_property_of_the_FastEndpoints_request_is_reported(string placeholder) =>
+        Verify.DiagnosticsAsync($$"""[Locked({|RL0002:"cart:{{placeholder}}"|})] record Cart(int Id); {{Checkout}} {{Framework}}""");
 
     [Theory]
     [InlineData("""{|RL0010:Locked("a")|}""", "")]
     [InlineData("""Locked("a")""", ".AddEndpointLocking()")]
     [InlineData("""Locked("a")""", ".BuildServiceProvider().GetService<IMessageLocks>()")]
-    public Task It_needs_the_registration_for_endpoints_unless_it_may_be_a_message(string attribute, string call) => Verify.FoundInProgramAsync(
+    public Task FastEndpoints_request_needs_the_endpoint_registration_unless_it_might_be_a_message(string attribute, string call) => Verify.ProgramDiagnosticsAsync(
         $"WebApplication.CreateBuilder().Services.AddInMemoryLocking(){call}; [{attribute}] record Cart; {Checkout} {Framework}");
 }

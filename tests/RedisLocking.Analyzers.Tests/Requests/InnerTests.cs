@@ -22,8 +22,8 @@ public sealed class InnerTests
     [InlineData("bool")]
     [InlineData("DayOfWeek")]
     [InlineData("OrderId")]
-    public async Task A_property_that_is_never_a_request_is_reported(string type) =>
-        (await Verify.FoundAsync($$"""[Locked(Inner = {|RL0002:nameof(Command)|})] record Wrapper({{type}}? Command) : IRequest; {{Types}}"""))
+    public async Task Inner_property_that_cannot_be_a_request_is_reported(string type) =>
+        (await Verify.DiagnosticsAsync($$"""[Locked(Inner = {|RL0002:nameof(Command)|})] record Wrapper({{type}}? Command) : IRequest; {{Types}}"""))
             .ShouldHaveSingleItem().ShouldStartWith($"Inner of [Locked] refers to a {type}");
 
     [Theory]
@@ -34,18 +34,18 @@ public sealed class InnerTests
     [InlineData("Batch")]
     [InlineData("Open")]
     [InlineData("Plain")]
-    public Task A_property_that_may_be_a_request_is_not(string type) =>
-        Verify.FoundAsync($"[Locked(Inner = nameof(Command))] record Wrapper<T>({type} Command) : IRequest; {Types}");
+    public Task Inner_property_that_might_be_a_request_is_not_reported(string type) =>
+        Verify.DiagnosticsAsync($"[Locked(Inner = nameof(Command))] record Wrapper<T>({type} Command) : IRequest; {Types}");
 
     [Fact]
-    public async Task A_name_that_is_no_property_is_reported_for_any_message() =>
-        (await Verify.FoundAsync(
+    public async Task Inner_that_does_not_refer_to_a_property_is_reported_for_any_message() =>
+        (await Verify.DiagnosticsAsync(
             """
             [assembly: ReadsLockAttributes(AttributePlaces.Messages)]
             [Locked(Inner = {|RL0002:"command"|})] record Wrapper(object Command);
             """)).ShouldHaveSingleItem().ShouldBe("Inner of [Locked] refers to 'command'; Wrapper has the property Command");
 
     [Fact]
-    public Task An_abstract_wrapper_is_checked_with_each_derived_type() => Verify.FoundAsync(
+    public Task Inner_of_an_abstract_wrapper_is_checked_for_each_derived_type() => Verify.DiagnosticsAsync(
         """[Locked(Inner = "Command")] abstract record Wrapper : IRequest; record Right(object Command) : Wrapper; record {|RL0002:Wrong|} : Wrapper;""");
 }

@@ -13,9 +13,9 @@ public sealed class RequestTests
     [InlineData("{User}", "is a User, which is not a single value; specify one of its properties: it has the properties Name, Email")]
     [InlineData("{Lines}", "is a string[], which is not a single value")]
     [InlineData("{body:Id}", "has the source 'body'; the placeholders of a request are its properties, without a source")]
-    public async Task A_placeholder_that_is_no_property_is_reported(string placeholder, string mistake) =>
-        (await Verify.FoundAsync(Request($$"""[Locked({|RL0002:"pay:{{placeholder}}"|})]""")))
-            .ShouldHaveSingleItem().ShouldStartWith($"The placeholder {placeholder} of the lock template 'pay:{placeholder}' {mistake}");
+    public async Task Request_placeholder_that_is_not_a_property_is_reported(string placeholder, string expectedMessage) =>
+        (await Verify.DiagnosticsAsync(Request($$"""[Locked({|RL0002:"pay:{{placeholder}}"|})]""")))
+            .ShouldHaveSingleItem().ShouldStartWith($"The placeholder {placeholder} of the lock template 'pay:{placeholder}' {expectedMessage}");
 
     [Theory]
     [InlineData("{Id}")]
@@ -25,11 +25,11 @@ public sealed class RequestTests
     [InlineData("{Note.Value}:{Note.Length}")]
     [InlineData("{Lines.Length}")]
     [InlineData("{Lines.LongLength}/{User.Name.Length}")]
-    public Task A_path_of_properties_is_not(string placeholder) =>
-        Verify.FoundAsync(Request($"[Locked(\"pay:{placeholder}\")]"));
+    public Task Valid_property_path_in_a_request_placeholder_is_not_reported(string placeholder) =>
+        Verify.DiagnosticsAsync(Request($"[Locked(\"pay:{placeholder}\")]"));
 
     [Fact]
-    public Task Every_kind_of_request_is_looked_at() => Verify.FoundAsync(
+    public Task Placeholders_are_checked_for_every_kind_of_MediatR_request() => Verify.DiagnosticsAsync(
         """
         [Locked({|RL0002:"a:{Idd}"|})] public sealed record Ask(int Id) : IRequest<int>;
         [Locked({|RL0002:"a:{Idd}"|})] public sealed record Watch(int Id) : IStreamRequest<int>;
@@ -42,7 +42,7 @@ public sealed class RequestTests
         """);
 
     [Fact]
-    public Task What_is_known_only_when_it_is_sent_is_left_alone() => Verify.FoundAsync(
+    public Task Request_placeholder_that_is_resolved_only_at_run_time_is_not_reported() => Verify.DiagnosticsAsync(
         """
         [Locked("a:{Value}/{Value.Any}/{Name}")] public sealed record Open<T>(T Value, string Name) : IRequest;
         [{|RL0009:Locked("a:{Idd}")|}] public sealed record NoRequest(int Id);
@@ -59,7 +59,7 @@ public sealed class RequestTests
         """);
 
     [Fact]
-    public Task What_nobody_can_read_is_no_value() => Verify.FoundAsync(
+    public Task Placeholder_for_an_unreadable_or_unformattable_member_is_reported() => Verify.DiagnosticsAsync(
         """
         [Locked({|RL0002:"a:{Hidden}"|}, {|RL0002:"a:{Written}"|}, {|RL0002:"a:{Shared}"|}, {|RL0002:"a:{Field}"|}, {|RL0002:"a:{Any}"|})]
         public sealed class Order : IRequest
@@ -77,11 +77,11 @@ public sealed class RequestTests
     [InlineData("\"pay:{User.Emial}\"", "\"pay:{User.Email}\"")]
     [InlineData("\"pay:{body:Id}\"", "\"pay:{Id}\"")]
     [InlineData("@\"\"\"pay\"\":{notes}\"", "@\"\"\"pay\"\":{Note}\"")]
-    public Task The_fix_writes_what_was_meant(string template, string meant) =>
-        Verify.FixedAsync(Request($"[Locked({{|RL0002:{template}|}})]"), Request($"[Locked({meant})]"));
+    public Task Code_fix_corrects_a_request_placeholder(string template, string expected) =>
+        Verify.CodeFixAsync(Request($"[Locked({{|RL0002:{template}|}})]"), Request($"[Locked({expected})]"));
 
     [Fact]
-    public Task Where_nothing_is_near_there_is_no_fix() => Verify.NotFixedAsync(Request("[Locked({|RL0002:\"pay:{Amount}\"|})]"));
+    public Task No_code_fix_is_offered_if_no_property_has_a_similar_name() => Verify.NoCodeFixAsync(Request("[Locked({|RL0002:\"pay:{Amount}\"|})]"));
 
     private static string Request(string attribute) =>
         $$"""

@@ -12,16 +12,16 @@ public sealed class InvalidTemplateTests
     [InlineData("order:{ id }", "has the placeholder { id } at index 6, which names no value")]
     [InlineData("", "is empty")]
     [InlineData("order:}", "has a '}' at index 6 that closes nothing")]
-    public async Task A_template_that_cannot_be_read_is_an_error_with_the_parsers_own_words(string template, string mistake)
+    public async Task Invalid_template_is_reported_with_the_message_of_the_parser(string template, string expectedMessage)
     {
-        var messages = await Verify.FoundAsync($"[Locked({{|RL0001:\"{template}\"|}})] public sealed record Any : IRequest;");
+        var messages = await Verify.DiagnosticsAsync($"[Locked({{|RL0001:\"{template}\"|}})] public sealed record Any : IRequest;");
 
-        messages.ShouldHaveSingleItem().ShouldStartWith($"The lock template '{template}' {mistake}");
+        messages.ShouldHaveSingleItem().ShouldStartWith($"The lock template '{template}' {expectedMessage}");
         Should.Throw<FormatException>(() => LockTemplate.Parse(template)).Message.ShouldBe(messages[0]);
     }
 
     [Fact]
-    public Task It_is_found_wherever_a_template_is_written() => Verify.FoundAsync(
+    public Task Invalid_template_is_reported_in_attributes_conventions_and_Parse_calls() => Verify.DiagnosticsAsync(
         """
         public static class Places
         {
@@ -47,7 +47,7 @@ public sealed class InvalidTemplateTests
         """);
 
     [Fact]
-    public Task What_is_no_constant_or_not_a_template_is_left_alone() => Verify.FoundAsync(
+    public Task Variables_and_strings_that_are_not_templates_are_not_reported() => Verify.DiagnosticsAsync(
         """
         public static class Places
         {

@@ -20,7 +20,7 @@ public sealed class OpenApiTests
     [InlineData("/idempotent", "post", new[] { "200", "400", "409", "410", "413", "422", "503" })]
     [InlineData("/shelves/{id}", "get", new[] { "200", "400", "409", "503" })]
     [InlineData("/shelves/{id}/free", "get", new[] { "200" })]
-    public async Task A_locked_endpoint_shows_the_answers_of_its_lock(string path, string method, string[] statusCodes)
+    public async Task OpenAPI_document_lists_the_error_responses_of_protected_endpoints(string path, string method, string[] statusCodes)
     {
         var responses = await ResponsesAsync(path, method);
 
@@ -34,7 +34,7 @@ public sealed class OpenApiTests
     }
 
     [Fact]
-    public async Task An_answer_that_the_endpoint_describes_itself_is_left_as_it_is()
+    public async Task OpenAPI_response_that_the_endpoint_declares_is_not_replaced()
     {
         var conflict = (await ResponsesAsync("/own", "post")).GetProperty("409");
 
@@ -42,7 +42,7 @@ public sealed class OpenApiTests
     }
 
     [Fact]
-    public async Task An_idempotent_endpoint_shows_its_header()
+    public async Task OpenAPI_document_lists_the_key_header_of_an_idempotent_endpoint()
     {
         var header = (await OperationAsync("/idempotent", "post")).GetProperty("parameters").EnumerateArray().ShouldHaveSingleItem();
 

@@ -8,7 +8,7 @@ namespace RedisLocking.AspNetCore.Tests.Browsers;
 /// <summary>The browser that the tests share. It starts on first use, and each visit uses a new profile.</summary>
 public sealed class TestBrowser : IAsyncDisposable
 {
-    private const int PatienceMilliseconds = 60_000;
+    private const int TimeoutMilliseconds = 60_000;
 
     private readonly Lazy<Task<Chromium>> _started = new(Chromium.StartAsync);
 
@@ -17,9 +17,9 @@ public sealed class TestBrowser : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(address);
         ArgumentNullException.ThrowIfNull(visit);
-        RunningTest.Needs(TestTier.System, "uses a browser");
+        RunningTest.RequireTier(TestTier.System, "uses a browser");
         await using var context = await (await _started.Value).Browser.NewContextAsync();
-        context.SetDefaultTimeout(PatienceMilliseconds);
+        context.SetDefaultTimeout(TimeoutMilliseconds);
         var page = await context.NewPageAsync();
         await page.GotoAsync(address.ToString());
         await visit(page);

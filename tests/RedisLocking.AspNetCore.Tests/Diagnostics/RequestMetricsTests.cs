@@ -12,7 +12,7 @@ namespace RedisLocking.AspNetCore.Tests.Diagnostics;
 public sealed class RequestMetricsTests
 {
     [Fact]
-    public async Task Requests_to_idempotent_endpoints_are_counted_by_what_happened()
+    public async Task Requests_to_idempotent_endpoints_are_counted_by_result()
     {
         await using var app = await IdempotentApp.StartAsync(app =>
         {
@@ -77,25 +77,25 @@ public sealed class RequestMetricsTests
     }
 
     [Fact]
-    public async Task A_wait_that_was_given_up_is_measured()
+    public async Task Request_that_is_canceled_while_waiting_is_counted_as_canceled()
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapGet("/", () => "").RequireLock("a", new LockPolicy { Wait = Timeout.InfiniteTimeSpan }), onKestrel: true);
         using var measured = Measure(app.Services);
         await using var held = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
-        using var hangUp = new CancellationTokenSource();
-        var answer = app.Http.GetAsync("", hangUp.Token);
-        await Eventually.BecomesTrueAsync(() => app.Locks.Asked.Count == 2, "the request waited");
+        using var disconnect = new CancellationTokenSource();
+        var response = app.Http.GetAsync("", disconnect.Token);
+        await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 2, "the request waited");
 
-        await hangUp.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => answer);
-        await Eventually.BecomesTrueAsync(() => app.Logs.Ours(LogLevel.Debug).Any(), "the cancellation was logged");
+        await disconnect.CancelAsync();
+        await Should.ThrowAsync<OperationCanceledException>(() => response);
+        await Eventually.BecomesTrueAsync(() => app.Logs.FromLibrary(LogLevel.Debug).Any(), "the cancellation was logged");
 
         measured.TagsInOrder("redislocking.requests").ShouldBe(["http.route=/ redislocking.policy=own redislocking.result=cancelled"]);
     }
 
     [Fact]
-    public async Task Durations_are_the_clock_s_in_seconds()
+    public async Task Wait_and_hold_durations_are_recorded_in_seconds_from_the_time_provider()
     {
         var time = new ManualTime();
         await using var app = await TestApp.StartAsync(

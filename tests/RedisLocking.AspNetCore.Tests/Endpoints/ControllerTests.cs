@@ -12,7 +12,7 @@ namespace RedisLocking.AspNetCore.Tests.Endpoints;
 public sealed class ControllerTests
 {
     [Fact]
-    public async Task A_controller_locks_its_actions_but_for_those_that_say_otherwise()
+    public async Task Controller_lock_applies_to_actions_that_do_not_override_it()
     {
         await using var app = await StartAsync();
 
@@ -20,23 +20,23 @@ public sealed class ControllerTests
         (await app.Http.GetStringAsync("shelves/3/free")).ShouldBe("free");
         (await app.Http.GetStringAsync("shelves/3/own")).ShouldBe("own:3");
 
-        app.Locks.Granted.ShouldBe(["shelf:3", "own:3"]);
+        app.Locks.Acquired.ShouldBe(["shelf:3", "own:3"]);
         app.Locks.Released.ShouldBe(2);
     }
 
     [Fact]
-    public async Task The_body_that_names_the_lock_is_bound_by_the_action_as_well()
+    public async Task Action_can_bind_the_body_that_the_lock_name_was_read_from()
     {
         await using var app = await StartAsync();
 
         using var response = await app.Http.PostJsonAsync("shelves/3", """{"Title": "Emma", "Title": "Persuasion"}""");
 
         (await response.Content.ReadAsStringAsync()).ShouldBe("Persuasion");
-        app.Locks.Granted.ShouldBe(["title:persuasion"]);
+        app.Locks.Acquired.ShouldBe(["title:persuasion"]);
     }
 
     [Fact]
-    public async Task A_held_lock_is_409_for_a_controller_too()
+    public async Task Controller_action_returns_409_if_its_lock_is_held()
     {
         await using var app = await StartAsync();
         await using var held = await app.Locks.Mutex("shelf:3").AcquireAsync(TimeSpan.Zero);
@@ -47,17 +47,17 @@ public sealed class ControllerTests
     }
 
     [Fact]
-    public async Task A_controller_whose_base_class_is_locked_is_locked()
+    public async Task Controller_inherits_the_lock_of_its_base_class()
     {
         await using var app = await StartAsync();
 
         await app.Http.GetStringAsync("derived");
 
-        app.Locks.Granted.ShouldBe(["base"]);
+        app.Locks.Acquired.ShouldBe(["base"]);
     }
 
     [Fact]
-    public async Task A_controller_by_convention_is_locked_by_its_route_values()
+    public async Task Conventionally_routed_action_is_locked_by_its_route_values()
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapControllerRoute("default", "{controller}/{action}/{id?}"),
@@ -65,7 +65,7 @@ public sealed class ControllerTests
 
         await app.Http.GetStringAsync("plain/show/5");
 
-        app.Locks.Granted.ShouldBe(["Plain:5"]);
+        app.Locks.Acquired.ShouldBe(["Plain:5"]);
     }
 
     private static Task<TestApp> StartAsync() => TestApp.StartAsync(

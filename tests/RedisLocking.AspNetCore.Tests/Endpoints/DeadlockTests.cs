@@ -11,7 +11,7 @@ namespace RedisLocking.AspNetCore.Tests.Endpoints;
 public sealed class DeadlockTests
 {
     [Fact]
-    public async Task Of_two_requests_that_want_the_lock_of_the_other_one_succeeds()
+    public async Task One_of_two_deadlocked_requests_succeeds()
     {
         TaskCompletionSource[] entered = [new(), new()];
         await using var app = await TestApp.StartAsync(
@@ -24,8 +24,8 @@ public sealed class DeadlockTests
             }),
             services: services => services.AddSingleton<ILockProvider>(_ => new InMemoryLockProvider(new() { Deadlocks = { QuickVictim = true } })));
 
-        var answers = await Task.WhenAll(app.Http.PostAsync("transfers/0", null), app.Http.PostAsync("transfers/1", null)).WithPatience();
+        var responses = await Task.WhenAll(app.Http.PostAsync("transfers/0", null), app.Http.PostAsync("transfers/1", null)).WithTestTimeout();
 
-        answers.Select(answer => answer.StatusCode).ShouldBe([HttpStatusCode.OK, HttpStatusCode.Conflict], ignoreOrder: true);
+        responses.Select(response => response.StatusCode).ShouldBe([HttpStatusCode.OK, HttpStatusCode.Conflict], ignoreOrder: true);
     }
 }

@@ -14,23 +14,23 @@ namespace RedisLocking.AspNetCore.Tests.Endpoints;
 public sealed class EndpointKindTests
 {
     [Fact]
-    public async Task Server_sent_events_are_sent_as_they_come_and_hold_the_lock_until_the_client_leaves()
+    public async Task Server_sent_events_are_streamed_and_hold_the_lock_until_the_client_disconnects()
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapGet("/news", (CancellationToken ct) => TypedResults.ServerSentEvents(CountAsync(ct))).RequireLock("news"), onKestrel: true);
 
         using (var stream = new StreamReader(await app.Http.GetStreamAsync("news")))
         {
-            (await stream.ReadLineAsync().WithPatience()).ShouldBe("data: 1");
-            using var refused = await app.Http.GetAsync("news");
-            refused.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+            (await stream.ReadLineAsync().WithTestTimeout()).ShouldBe("data: 1");
+            using var rejected = await app.Http.GetAsync("news");
+            rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
         }
 
         await Eventually.BecomesTrueAsync(async () => !await app.Locks.IsHeldAsync("news"), "the lock is free again");
     }
 
     [Fact]
-    public async Task An_answer_from_the_cache_needs_no_lock_and_a_refusal_is_not_kept()
+    public async Task Cached_response_needs_no_lock_and_a_rejection_is_not_cached()
     {
         await using var app = await TestApp.StartBareAsync(
             app =>
@@ -43,12 +43,12 @@ public sealed class EndpointKindTests
             onKestrel: true);
         var held = await app.Locks.Mutex("report").AcquireAsync(TimeSpan.Zero);
 
-        using var refused = await app.Http.GetAsync("report");
+        using var rejected = await app.Http.GetAsync("report");
         await held.DisposeAsync();
         (await app.Http.GetStringAsync("report")).ShouldBe("computed");
         await using var heldAgain = await app.Locks.Mutex("report").AcquireAsync(TimeSpan.Zero);
 
-        refused.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
         (await app.Http.GetStringAsync("report")).ShouldBe("computed");
     }
 
@@ -65,7 +65,7 @@ public sealed class EndpointKindTests
     }
 
     [Fact]
-    public async Task A_fallback_takes_its_lock_and_other_endpoints_do_not()
+    public async Task Lock_on_a_fallback_does_not_apply_to_other_endpoints()
     {
         await using var app = await TestApp.StartAsync(app =>
         {
@@ -75,11 +75,11 @@ public sealed class EndpointKindTests
 
         (await app.Http.GetStringAsync("known")).ShouldBe("known");
         (await app.Http.GetStringAsync("some/page")).ShouldBe("page:some%2Fpage");
-        app.Locks.Granted.ShouldBe(["page:some%2Fpage"]);
+        app.Locks.Acquired.ShouldBe(["page:some%2Fpage"]);
     }
 
     [Fact]
-    public async Task Health_checks_answer_inside_a_locked_group_when_they_are_excepted()
+    public async Task Health_check_in_a_locked_group_responds_only_if_locking_is_disabled()
     {
         await using var app = await TestApp.StartAsync(
             app =>
@@ -92,25 +92,25 @@ public sealed class EndpointKindTests
         await using var held = await app.Locks.Mutex("all").AcquireAsync(TimeSpan.Zero);
 
         (await app.Http.GetStringAsync("healthz")).ShouldBe("Healthy");
-        using var refused = await app.Http.GetAsync("locked");
-        refused.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        using var rejected = await app.Http.GetAsync("locked");
+        rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
     }
 
     [Fact]
-    public async Task A_hosted_service_takes_the_lock_of_an_endpoint_by_the_same_provider()
+    public async Task Endpoint_returns_409_while_a_hosted_service_holds_its_lock()
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapPost("/import", () => "").RequireLock("import"),
             services: services => services.AddSingleton<Importer>().AddHostedService(provider => provider.GetRequiredService<Importer>()));
         var importer = app.Services.GetRequiredService<Importer>();
-        await importer.Holds.WithPatience();
+        await importer.Acquired.WithTestTimeout();
 
-        using var refused = await app.Http.PostAsync("import", null);
+        using var rejected = await app.Http.PostAsync("import", null);
         importer.End();
-        await importer.ExecuteTask!.WithPatience();
+        await importer.ExecuteTask!.WithTestTimeout();
         using var served = await app.Http.PostAsync("import", null);
 
-        (refused.StatusCode, served.StatusCode).ShouldBe((HttpStatusCode.Conflict, HttpStatusCode.OK));
+        (rejected.StatusCode, served.StatusCode).ShouldBe((HttpStatusCode.Conflict, HttpStatusCode.OK));
     }
 
     private static async IAsyncEnumerable<int> CountAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -121,17 +121,17 @@ public sealed class EndpointKindTests
 
     private sealed class Importer(ILockProvider locks) : BackgroundService
     {
-        private readonly TaskCompletionSource _holds = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource _acquired = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private readonly TaskCompletionSource _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task Holds => _holds.Task;
+        public Task Acquired => _acquired.Task;
 
         public void End() => _end.SetResult();
 
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             await using var lease = await locks.Mutex("import").AcquireAsync(TimeSpan.Zero, stoppingToken);
-            _holds.SetResult();
+            _acquired.SetResult();
             await _end.Task.WaitAsync(stoppingToken);
         }
     }

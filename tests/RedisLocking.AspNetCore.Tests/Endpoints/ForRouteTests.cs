@@ -15,7 +15,7 @@ public sealed class ForRouteTests
     [Theory]
     [InlineData("/account/register/{plan}")]
     [InlineData("Account/Register/{plan:int}/")]
-    public async Task Only_the_chosen_route_gets_the_lock(string route)
+    public async Task ForRoute_locks_only_the_selected_route(string route)
     {
         await using var app = await TestApp.StartAsync(app => MapAccount(app).ForRoute(route).RequireLock("a"));
         await using var held = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
@@ -25,7 +25,7 @@ public sealed class ForRouteTests
     }
 
     [Fact]
-    public async Task A_route_that_matches_nothing_stops_the_start_and_gets_the_others()
+    public async Task Startup_fails_and_lists_the_routes_if_ForRoute_matches_no_endpoint()
     {
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(app => MapAccount(app).ForRoute("/login").RequireLock("a")));
 
@@ -35,7 +35,7 @@ public sealed class ForRouteTests
     }
 
     [Fact]
-    public async Task A_page_that_another_route_reaches_without_the_lock_stops_the_start()
+    public async Task Startup_fails_if_a_selected_page_has_an_unselected_route()
     {
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(
             app => app.MapRazorPages().ForRoute("/spelled").RequireLock("a"),
@@ -45,7 +45,7 @@ public sealed class ForRouteTests
     }
 
     [Fact]
-    public async Task A_conventional_route_is_named_by_its_action_and_shows_its_form_without_the_lock()
+    public async Task ForRoute_selects_a_conventional_action_and_does_not_lock_its_GET()
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapDefaultControllerRoute().ForRoute("/Member/Register").RequireLock("{form:email}"),
@@ -58,7 +58,7 @@ public sealed class ForRouteTests
     }
 
     [Fact]
-    public async Task A_route_that_only_shows_the_form_stops_the_start()
+    public async Task Startup_fails_if_a_form_lock_is_applied_to_a_GET_only_route()
     {
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(app =>
         {
@@ -71,7 +71,7 @@ public sealed class ForRouteTests
     }
 
     [Fact]
-    public async Task So_does_a_group_without_endpoints()
+    public async Task Startup_fails_if_ForRoute_is_called_on_an_empty_group()
     {
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(app => app.MapGroup("/a").ForRoute("/a/b").RequireLock("a")));
 
@@ -83,7 +83,7 @@ public sealed class ForRouteTests
     [InlineData("metadata", true)]
     [InlineData("lock", false)]
     [InlineData("no lock", false)]
-    public async Task A_route_of_another_builder_needs_a_setting_of_its_own(string? setting, bool stops)
+    public async Task Startup_fails_if_another_builder_maps_the_selected_action_without_a_lock_setting(string? setting, bool failsStartup)
     {
         var failure = await Record.ExceptionAsync(async () => await (await StartMembersAsync(app =>
         {
@@ -98,11 +98,11 @@ public sealed class ForRouteTests
             app.MapDefaultControllerRoute().ForRoute("/Member/Register").RequireLock("{form:email}");
         })).DisposeAsync());
 
-        (failure?.Message.Contains("the route \"/signup\" reaches the same handler") ?? false).ShouldBe(stops, failure?.Message);
+        (failure?.Message.Contains("the route \"/signup\" reaches the same handler") ?? false).ShouldBe(failsStartup, failure?.Message);
     }
 
     [Fact]
-    public async Task A_fallback_to_the_chosen_action_takes_the_lock()
+    public async Task Fallback_to_an_action_selected_by_ForRoute_acquires_its_lock()
     {
         await using var app = await StartMembersAsync(app =>
         {
@@ -115,7 +115,7 @@ public sealed class ForRouteTests
     }
 
     [Fact]
-    public async Task A_method_that_is_mapped_twice_is_an_error_in_the_log()
+    public async Task Error_is_logged_if_a_selected_handler_has_another_unlocked_route()
     {
         await using var app = await TestApp.StartAsync(app =>
         {
@@ -123,14 +123,14 @@ public sealed class ForRouteTests
             MapAccount(app.MapGroup("/v2"));
         });
 
-        app.Logs.Ours(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldContain("the route \"/v2/account/login\" reaches the same handler");
+        app.Logs.FromLibrary(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldContain("the route \"/v2/account/login\" reaches the same handler");
     }
 
     [Theory]
     [InlineData("/Member/Login", false)]
     [InlineData("/Member/Login", true)]
     [InlineData("/form", true)]
-    public async Task So_is_a_handler_that_seems_only_to_show_the_form(string route, bool isKey)
+    public async Task Error_is_logged_if_a_selected_handler_appears_only_to_display_the_form(string route, bool isKey)
     {
         await using var app = await StartMembersAsync(app =>
         {
@@ -138,7 +138,7 @@ public sealed class ForRouteTests
             _ = isKey ? chosen.RequireIdempotency(new IdempotencyPolicy { Key = "{form:id}" }) : chosen.RequireLock("{form:email|lower}");
         });
 
-        app.Logs.Ours(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldStartWith($"ForRoute(\"{route}\") seems only to show a form");
+        app.Logs.FromLibrary(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldStartWith($"ForRoute(\"{route}\") seems only to show a form");
     }
 
     private static Task<TestApp> StartMembersAsync(Action<WebApplication> map) =>

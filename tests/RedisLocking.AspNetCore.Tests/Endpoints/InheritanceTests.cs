@@ -11,34 +11,34 @@ namespace RedisLocking.AspNetCore.Tests.Endpoints;
 public sealed class InheritanceTests
 {
     [Fact]
-    public Task A_controller_switches_on_what_its_base_has_switched_off() => CheckAsync<OnAgain>(isOn: true);
+    public Task Controller_attribute_overrides_a_disabling_attribute_on_its_base_class() => CheckAsync<OnAgain>(isOn: true);
 
     [Fact]
-    public Task So_does_the_nearer_of_two_base_classes() => CheckAsync<StillOn>(isOn: true);
+    public Task Attribute_on_the_nearest_base_class_takes_precedence() => CheckAsync<StillOn>(isOn: true);
 
     [Fact]
-    public Task A_controller_switches_off_what_its_base_has_switched_on() => CheckAsync<OffAgain>(isOn: false);
+    public Task Controller_can_disable_the_attributes_of_its_base_class() => CheckAsync<OffAgain>(isOn: false);
 
     [Fact]
-    public Task An_action_wins_over_its_controller() => CheckAsync<ActionOff>(isOn: false);
+    public Task Action_attribute_overrides_the_controller_attribute() => CheckAsync<ActionOff>(isOn: false);
 
     [Fact]
-    public Task An_action_wins_over_the_one_that_it_overrides() => CheckAsync<ActionOnAgain>(isOn: true);
+    public Task Overriding_action_takes_precedence_over_its_base_method() => CheckAsync<ActionOnAgain>(isOn: true);
 
     [Fact]
-    public Task So_does_the_handler_of_a_minimal_endpoint() =>
+    public Task Overriding_minimal_API_handler_takes_precedence_over_its_base_method() =>
         CheckAsync<Off>(isOn: true, app => app.MapPost("/work", new ActionOnAgain().Post));
 
     [Fact]
-    public Task A_convention_still_switches_off() =>
+    public Task Convention_disables_the_attributes_of_a_derived_controller() =>
         CheckAsync<OnAgain>(isOn: false, app => app.MapControllers().DisableLocking().DisableIdempotency());
 
     [Fact]
-    public Task A_convention_still_switches_on() =>
+    public Task Convention_overrides_the_disabling_attributes_of_a_derived_controller() =>
         CheckAsync<OffAgain>(isOn: true, app => app.MapControllers().RequireLock("work").RequireIdempotency());
 
     [Fact]
-    public Task The_settings_of_nested_groups_are_not_taken_for_those_of_the_controller() => CheckAsync<OnAgain>(
+    public Task Group_conventions_are_not_confused_with_inherited_controller_attributes() => CheckAsync<OnAgain>(
         isOn: true, app => app.MapGroup("").RequireLock("outer").RequireIdempotency().MapGroup("").DisableLocking().DisableIdempotency().MapControllers());
 
     private static async Task CheckAsync<TController>(bool isOn, Action<WebApplication>? map = null)
@@ -51,7 +51,7 @@ public sealed class InheritanceTests
         using var withKey = await app.Http.PostAsync("work", content: null);
 
         withKey.StatusCode.ShouldBe(HttpStatusCode.OK);
-        app.Locks.Granted.Contains("work").ShouldBe(isOn);
+        app.Locks.Acquired.Contains("work").ShouldBe(isOn);
         withoutKey.StatusCode.ShouldBe(isOn ? HttpStatusCode.BadRequest : HttpStatusCode.OK);
     }
 

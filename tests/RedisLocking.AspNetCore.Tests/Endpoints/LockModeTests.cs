@@ -9,7 +9,7 @@ namespace RedisLocking.AspNetCore.Tests.Endpoints;
 public sealed class LockModeTests
 {
     [Fact]
-    public async Task Readers_run_beside_each_other_and_a_writer_runs_alone()
+    public async Task Read_endpoints_run_concurrently_and_a_write_endpoint_runs_alone()
     {
         await using var app = await TestApp.StartAsync(app =>
         {
@@ -29,7 +29,7 @@ public sealed class LockModeTests
     }
 
     [Fact]
-    public async Task As_many_run_at_a_time_as_there_are_permits()
+    public async Task Semaphore_endpoint_returns_409_when_all_permits_are_held()
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/mails", [Locked("smtp", Permits = 2)] () => ""));
         var first = await app.Locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero);
@@ -43,7 +43,7 @@ public sealed class LockModeTests
     }
 
     [Fact]
-    public async Task A_policy_says_the_mode_and_the_attribute_has_the_last_word()
+    public async Task Attribute_mode_overrides_the_policy_mode()
     {
         await using var app = await TestApp.StartAsync(
             app =>
@@ -61,7 +61,7 @@ public sealed class LockModeTests
     }
 
     [Fact]
-    public async Task A_name_that_is_held_as_another_kind_is_unavailable()
+    public async Task Endpoint_returns_503_if_its_name_is_held_as_another_lock_type()
     {
         await using var app = await TestApp.StartAsync(app => app.MapGet("/", [Locked("catalog", Mode = LockMode.Read)] () => ""));
         await using var held = await app.Locks.Mutex("catalog").AcquireAsync(TimeSpan.Zero);

@@ -12,7 +12,7 @@ namespace RedisLocking.AspNetCore.Tests.Endpoints;
 public sealed class LockedEndpointTests
 {
     [Fact]
-    public async Task An_attribute_and_a_convention_lock_the_same()
+    public async Task Locked_attribute_and_RequireLock_acquire_the_same_lock()
     {
         await using var app = await TestApp.StartAsync(app =>
         {
@@ -23,12 +23,12 @@ public sealed class LockedEndpointTests
         (await app.Http.PostAsync("attribute/7", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
         (await app.Http.PostAsync("convention/7", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
 
-        app.Locks.Granted.ShouldBe(["order:7", "order:7"]);
+        app.Locks.Acquired.ShouldBe(["order:7", "order:7"]);
         app.Locks.Released.ShouldBe(2);
     }
 
     [Fact]
-    public async Task A_request_whose_lock_is_held_is_refused_and_another_one_is_not()
+    public async Task Only_the_request_whose_lock_is_held_is_rejected()
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/orders/{id}", () => "done").RequireLock("order:{id}"));
         await using var held = await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero);
@@ -38,7 +38,7 @@ public sealed class LockedEndpointTests
     }
 
     [Fact]
-    public async Task A_group_locks_its_endpoints_but_for_those_that_say_otherwise()
+    public async Task Group_lock_applies_to_endpoints_that_do_not_override_it()
     {
         await using var app = await TestApp.StartAsync(app =>
         {
@@ -56,35 +56,35 @@ public sealed class LockedEndpointTests
         foreach (var path in paths)
             (await app.Http.GetAsync(path)).StatusCode.ShouldBe(HttpStatusCode.OK, path);
 
-        app.Locks.Granted.ShouldBe(["group", "own", "last", "inside"]);
+        app.Locks.Acquired.ShouldBe(["group", "own", "last", "inside"]);
     }
 
     [Fact]
-    public async Task Of_two_locks_on_one_endpoint_the_last_one_is_taken_and_nothing_twice()
+    public async Task Only_the_last_lock_setting_of_an_endpoint_applies()
     {
         await using var app = await TestApp.StartAsync(app => app.MapGet("/", [Locked("first")] () => "").RequireLock("second").RequireLock("third"));
 
         await app.Http.GetAsync("");
 
-        app.Locks.Granted.ShouldBe(["third"]);
+        app.Locks.Acquired.ShouldBe(["third"]);
     }
 
     [Fact]
-    public async Task Several_names_are_taken_together_and_the_same_name_once()
+    public async Task Multiple_locks_are_acquired_together_and_a_duplicate_name_only_once()
     {
         await using var app = await TestApp.StartAsync(app =>
             app.MapPost("/transfer/{from}/{to}", [Locked("account:{from}", "account:{to}")] (ILockLease lease) => lease.Name.Value));
 
         (await app.Http.PostAsync("transfer/b/a", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
-        app.Locks.Granted.ShouldBe(["account:b", "account:a"]);
+        app.Locks.Acquired.ShouldBe(["account:b", "account:a"]);
 
         (await app.Http.PostAsync("transfer/c/c", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
-        app.Locks.Granted.Count.ShouldBe(3);
+        app.Locks.Acquired.Count.ShouldBe(3);
         app.Locks.Released.ShouldBe(3);
     }
 
     [Fact]
-    public async Task When_one_of_several_locks_is_held_none_is_kept()
+    public async Task No_lock_remains_held_if_one_of_multiple_locks_conflicts()
     {
         await using var app = await TestApp.StartAsync(app =>
             app.MapPost("/transfer/{from}/{to}", [Locked("account:{from}", "account:{to}")] () => ""));
@@ -96,7 +96,7 @@ public sealed class LockedEndpointTests
     }
 
     [Fact]
-    public async Task A_policy_is_named_or_given_and_the_attribute_overrides_it()
+    public async Task Endpoint_uses_the_default_named_or_inline_policy_with_attribute_overrides()
     {
         await using var app = await TestApp.StartAsync(
             app =>
@@ -115,14 +115,14 @@ public sealed class LockedEndpointTests
         foreach (var path in new[] { "default", "named", "own", "override" })
             await app.Http.GetAsync(path);
 
-        app.Locks.Asked.Select(asked => (asked.Wait.TotalSeconds, asked.Options!.Ttl?.TotalSeconds, asked.Options.MaxHold?.TotalSeconds))
+        app.Locks.Attempts.Select(attempt => (attempt.Wait.TotalSeconds, attempt.Options!.Ttl?.TotalSeconds, attempt.Options.MaxHold?.TotalSeconds))
             .ShouldBe([(1, null, null), (2, 60, null), (3, null, 120), (4, 5, null)]);
     }
 
     [Theory]
     [InlineData(200)]
     [InlineData(500)]
-    public async Task A_double_click_is_refused_within_the_MinHold_whatever_the_first_answer_was(int status)
+    public async Task Second_request_within_MinHold_is_rejected_regardless_of_the_first_status(int status)
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapPost("/", [Locked("a", MinHoldMilliseconds = 3_600_000)] () => Results.StatusCode(status)));
@@ -141,15 +141,15 @@ public sealed class LockedEndpointTests
         var held = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
 
         var waiting = app.Http.GetStringAsync("");
-        await Eventually.BecomesTrueAsync(() => app.Locks.Asked.Count == 2, "the request waited");
+        await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 2, "the request waited");
         waiting.IsCompleted.ShouldBeFalse();
         await held.ReleaseAsync();
 
-        (await waiting.WithPatience()).ShouldBe("done");
+        (await waiting.WithTestTimeout()).ShouldBe("done");
     }
 
     [Fact]
-    public async Task An_exception_of_the_endpoint_releases_the_lock_and_is_not_changed()
+    public async Task Handler_exception_releases_the_lock_and_propagates_unchanged()
     {
         await using var app = await TestApp.StartBareAsync(
             pipeline =>

@@ -9,7 +9,7 @@ namespace RedisLocking.AspNetCore.Tests.Endpoints;
 public sealed class LockedMethodTests
 {
     [Fact]
-    public async Task A_group_is_locked_for_the_methods_that_change_something()
+    public async Task Group_lock_applies_only_to_the_listed_HTTP_methods()
     {
         await using var app = await TestApp.StartAsync(app =>
         {
@@ -25,7 +25,7 @@ public sealed class LockedMethodTests
     }
 
     [Fact]
-    public async Task A_method_of_one_s_own_takes_the_lock_where_the_endpoint_serves_it()
+    public async Task Custom_HTTP_method_can_be_locked_if_the_endpoint_serves_it()
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapMethods("/", ["PURGE", "GET"], () => "").RequireLock(new LockedAttribute("cache") { Methods = ["PURGE"] }));
@@ -41,11 +41,11 @@ public sealed class LockedMethodTests
     [InlineData("order:{id}", new string[0], "Methods of [Locked] is empty")]
     [InlineData("order:{id}", new[] { "PSOT" }, "Methods of [Locked] has 'PSOT', which is not an HTTP method that the endpoint serves")]
     [InlineData("order:{form:x}", new[] { "POST", "HEAD" }, "but a GET request has no form")]
-    public async Task Methods_that_cannot_be_meant_stop_the_start(string template, string[] methods, string mistake)
+    public async Task Startup_fails_if_the_Methods_setting_is_invalid(string template, string[] methods, string expectedError)
     {
         var failure = await Should.ThrowAsync<InvalidOperationException>(
             () => TestApp.StartAsync(app => app.Map("/orders/{id}", () => "").RequireLock(new LockedAttribute(template) { Methods = methods })));
 
-        failure.Message.ShouldContain(mistake);
+        failure.Message.ShouldContain(expectedError);
     }
 }

@@ -14,7 +14,7 @@ public sealed class MissingMiddlewareTests
 
     [Theory]
     [MemberData(nameof(Locked))]
-    public async Task Without_UseLocking_the_first_request_fails_with_a_sentence_that_says_where_to_put_it(string path)
+    public async Task Request_fails_with_instructions_if_UseLocking_is_missing(string path)
     {
         await using var app = await TestApp.StartBareAsync(Map, Services);
 
@@ -25,7 +25,7 @@ public sealed class MissingMiddlewareTests
     }
 
     [Fact]
-    public async Task Before_UseRouting_is_too_early()
+    public async Task Request_fails_if_UseLocking_precedes_UseRouting()
     {
         await using var app = await TestApp.StartBareAsync(
             pipeline =>
@@ -49,7 +49,7 @@ public sealed class MissingMiddlewareTests
     }
 
     [Fact]
-    public async Task An_endpoint_is_the_same_to_the_rest_of_the_application_when_it_is_guarded()
+    public async Task Guarded_endpoint_keeps_its_route_and_names()
     {
         await using var app = await TestApp.StartBareAsync(
             pipeline =>
@@ -68,12 +68,12 @@ public sealed class MissingMiddlewareTests
     }
 
     [Fact]
-    public async Task UseLocking_without_AddLocking_says_what_to_add() =>
+    public async Task UseLocking_throws_with_instructions_if_its_services_are_missing() =>
         (await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartBareAsync(pipeline => pipeline.UseLocking(), _ => { })))
             .Message.ShouldContain("builder.AddRedisLocks()");
 
     [Fact]
-    public async Task UseLocking_without_a_provider_says_what_to_add() =>
+    public async Task UseLocking_throws_with_instructions_if_no_provider_is_registered() =>
         (await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartBareAsync(
             pipeline => pipeline.UseLocking(),
             services =>

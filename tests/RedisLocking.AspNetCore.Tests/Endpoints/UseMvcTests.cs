@@ -23,20 +23,20 @@ public sealed class UseMvcTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_action_takes_its_lock_and_keeps_its_links(bool withMiddleware)
+    public async Task UseMvc_action_acquires_its_lock_and_still_generates_links(bool withMiddleware)
     {
         await using var app = await StartAsync<ShopController>(withMiddleware: withMiddleware);
         await using var held = await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero);
 
         await (await app.Http.PostAsync("shop/pay/07", null)).ProblemAsync(HttpStatusCode.Conflict);
         (await app.Http.PostAsync("shop/pay/8", null).TextAsync()).ShouldBe("order:8 /shop/Order");
-        app.Logs.Ours(LogLevel.Information).ShouldBeEmpty();
+        app.Logs.FromLibrary(LogLevel.Information).ShouldBeEmpty();
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_action_has_one_transaction_and_is_replayed(bool isMapped)
+    public async Task UseMvc_action_runs_in_one_transaction_and_its_response_is_replayed(bool isMapped)
     {
         await using var app = await StartAsync<ShopController>(isMapped ? app => app.MapDefaultControllerRoute() : null);
 
@@ -47,7 +47,7 @@ public sealed class UseMvcTests
     }
 
     [Fact]
-    public async Task An_exception_that_reaches_the_middleware_of_the_application_rolls_back()
+    public async Task UseMvc_transaction_rolls_back_if_middleware_handles_an_exception()
     {
         await using var app = await StartAsync<ShopController>(app =>
         {
@@ -63,7 +63,7 @@ public sealed class UseMvcTests
     }
 
     [Fact]
-    public async Task So_does_one_that_a_filter_answers_with_a_success()
+    public async Task UseMvc_transaction_rolls_back_if_an_exception_filter_returns_success()
     {
         await using var app = await StartAsync<ShopController>();
         app.Database().FailOnce("write", new ArithmeticException());
@@ -74,9 +74,9 @@ public sealed class UseMvcTests
     }
 
     [Fact]
-    public async Task An_action_keeps_its_lock_when_MVC_loads_its_actions_again()
+    public async Task UseMvc_action_remains_locked_after_MVC_reloads_its_actions()
     {
-        using var changes = new Changes();
+        using var changes = new ActionChangeProvider();
         await using var app = await FencedApp.StartAsync(
             app => app.UseMvcWithDefaultRoute(), services => AddMvc<ShopController>(services.AddSingleton<IActionDescriptorChangeProvider>(changes)));
         var actions = app.Services.GetRequiredService<IActionDescriptorCollectionProvider>();
@@ -89,7 +89,7 @@ public sealed class UseMvcTests
     }
 
     [Fact]
-    public async Task A_double_click_on_a_page_runs_once()
+    public async Task UseMvc_page_replays_a_duplicate_form_submission()
     {
         await using var app = await TestApp.StartBareAsync(
             app => app.UseMvc(),
@@ -105,21 +105,21 @@ public sealed class UseMvcTests
     }
 
     [Fact]
-    public async Task A_convention_decides_for_an_action_that_is_mapped()
+    public async Task Convention_applies_to_a_mapped_action_when_endpoint_routing_is_disabled()
     {
         await using var app = await StartAsync<ShopController>(app => app.MapDefaultControllerRoute().RequireLock("other"));
 
         await app.Http.PostAsync("shop/pay/7", null).TextAsync();
 
-        app.Locks.Granted.ShouldBe(["other"]);
+        app.Locks.Acquired.ShouldBe(["other"]);
     }
 
     [Fact]
-    public async Task A_mistake_is_an_error_at_the_start_and_its_action_does_not_run()
+    public async Task Invalid_UseMvc_action_is_logged_at_startup_and_does_not_run()
     {
         await using var app = await StartAsync<WrongController>();
 
-        app.Logs.Ours(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldContain("WrongController.Pay");
+        app.Logs.FromLibrary(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldContain("WrongController.Pay");
         (await app.Http.PostAsync("wrong/pay", null).StatusAsync()).ShouldBe(500);
         (await app.Http.PostAsync("wrong/show", null).TextAsync()).ShouldBe("shown");
     }
@@ -130,7 +130,7 @@ public sealed class UseMvcTests
     private static void AddMvc<TController>(IServiceCollection services) => OneController.Add<TController>(services).AddMvcOptions(options =>
     {
         options.EnableEndpointRouting = false;
-        options.Filters.Add(new Forgiving());
+        options.Filters.Add(new SuccessExceptionFilter());
     });
 
     public sealed class ShopController : ControllerBase
@@ -150,12 +150,12 @@ public sealed class UseMvcTests
         public IActionResult Show() => Content("shown");
     }
 
-    private sealed class Forgiving : IExceptionFilter
+    private sealed class SuccessExceptionFilter : IExceptionFilter
     {
         public void OnException(ExceptionContext context) => context.Result = context.Exception is ArithmeticException ? new OkResult() : null;
     }
 
-    private sealed class Changes : IActionDescriptorChangeProvider, IDisposable
+    private sealed class ActionChangeProvider : IActionDescriptorChangeProvider, IDisposable
     {
         private readonly CancellationTokenSource _first = new();
 

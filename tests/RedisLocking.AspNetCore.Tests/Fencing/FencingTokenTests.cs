@@ -11,7 +11,7 @@ namespace RedisLocking.AspNetCore.Tests.Fencing;
 public sealed class FencingTokenTests
 {
     [Fact]
-    public async Task A_smaller_token_than_one_that_was_seen_is_412()
+    public async Task Request_with_a_stale_fencing_token_returns_412()
     {
         await using var app = await StartAsync();
         (await SendAsync(app, "42", "a")).StatusCode.ShouldBe(HttpStatusCode.OK);
@@ -22,7 +22,7 @@ public sealed class FencingTokenTests
     }
 
     [Fact]
-    public async Task The_same_token_and_greater_ones_pass_and_the_handler_sees_them()
+    public async Task Equal_and_higher_fencing_tokens_are_accepted_and_exposed_to_the_handler()
     {
         await using var app = await StartAsync();
         await SendAsync(app, "41", "a");
@@ -32,7 +32,7 @@ public sealed class FencingTokenTests
     }
 
     [Fact]
-    public async Task Resources_are_compared_each_for_itself()
+    public async Task Fencing_tokens_are_compared_per_resource()
     {
         await using var app = await StartAsync();
         await SendAsync(app, "42", "a");
@@ -42,7 +42,7 @@ public sealed class FencingTokenTests
     }
 
     [Fact]
-    public async Task Without_a_resource_it_is_the_path()
+    public async Task Path_identifies_the_resource_when_the_Fencing_Resource_header_is_absent()
     {
         await using var app = await StartAsync();
         await SendAsync(app, "42", resource: null, "/orders/1");
@@ -57,14 +57,14 @@ public sealed class FencingTokenTests
     [InlineData("4.2")]
     [InlineData("abc")]
     [InlineData("99999999999999999999")]
-    public async Task A_token_that_is_none_is_400(string token)
+    public async Task Malformed_fencing_token_returns_400(string token)
     {
         await using var app = await StartAsync();
         await (await SendAsync(app, token, "a")).ProblemAsync(HttpStatusCode.BadRequest);
     }
 
     [Fact]
-    public async Task Two_tokens_are_400()
+    public async Task Multiple_fencing_tokens_return_400()
     {
         await using var app = await StartAsync();
         using var request = new HttpRequestMessage(HttpMethod.Get, "/orders/1");
@@ -74,7 +74,7 @@ public sealed class FencingTokenTests
     }
 
     [Fact]
-    public async Task A_request_without_a_token_passes_where_none_is_required_and_is_428_where_one_is()
+    public async Task Missing_fencing_token_returns_428_only_when_a_token_is_required()
     {
         await using var app = await StartAsync();
 
@@ -84,7 +84,7 @@ public sealed class FencingTokenTests
     }
 
     [Fact]
-    public async Task An_endpoint_that_requires_a_token_which_nobody_looks_at_says_so()
+    public async Task RequireFencingToken_throws_when_the_middleware_is_missing()
     {
         await using var app = await TestApp.StartBareAsync(app => app.MapGet("/strict", () => "ok").RequireFencingToken(), _ => { });
 
@@ -92,9 +92,9 @@ public sealed class FencingTokenTests
     }
 
     [Fact]
-    public async Task A_store_of_ones_own_decides()
+    public async Task Custom_fencing_token_store_can_reject_a_request()
     {
-        await using var app = await StartAsync(services => services.AddSingleton<IFencingTokenStore, NoToAll>());
+        await using var app = await StartAsync(services => services.AddSingleton<IFencingTokenStore, RejectingTokenStore>());
 
         await (await SendAsync(app, "42", "a")).ProblemAsync(HttpStatusCode.PreconditionFailed);
     }
@@ -118,7 +118,7 @@ public sealed class FencingTokenTests
         return app.Http.SendAsync(request);
     }
 
-    private sealed class NoToAll : IFencingTokenStore
+    private sealed class RejectingTokenStore : IFencingTokenStore
     {
         public ValueTask<bool> TryAdvanceAsync(string resource, FencingToken token, CancellationToken cancellationToken) => new(false);
     }

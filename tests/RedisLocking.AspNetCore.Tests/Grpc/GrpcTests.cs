@@ -18,7 +18,7 @@ public sealed class GrpcTests
     private static readonly Item Apples = new() { Name = "apples" };
 
     [Fact]
-    public async Task A_call_runs_under_its_lock()
+    public async Task Grpc_call_runs_under_its_lock()
     {
         await using var app = await StartAsync();
         using var channel = Connect(app);
@@ -27,21 +27,21 @@ public sealed class GrpcTests
     }
 
     [Fact]
-    public async Task A_call_that_meets_another_one_is_aborted()
+    public async Task Grpc_call_fails_with_Aborted_if_its_lock_is_held()
     {
         await using var app = await StartAsync();
         await using var held = await app.Locks.Mutex("stock").AcquireAsync(TimeSpan.Zero);
         using var channel = Connect(app);
 
-        var refused = await Should.ThrowAsync<RpcException>(async () => await new Stock.StockClient(channel).TakeAsync(Apples));
+        var rejected = await Should.ThrowAsync<RpcException>(async () => await new Stock.StockClient(channel).TakeAsync(Apples));
 
-        refused.StatusCode.ShouldBe(StatusCode.Aborted);
-        refused.Status.Detail.ShouldStartWith("A conflicting request is being processed.");
-        refused.Trailers.GetValue("grpc-retry-pushback-ms").ShouldBe("1000");
+        rejected.StatusCode.ShouldBe(StatusCode.Aborted);
+        rejected.Status.Detail.ShouldStartWith("A conflicting request is being processed.");
+        rejected.Trailers.GetValue("grpc-retry-pushback-ms").ShouldBe("1000");
     }
 
     [Fact]
-    public async Task A_retry_policy_sends_the_call_again_until_the_lock_is_free()
+    public async Task Grpc_retry_policy_retries_until_the_lock_is_free()
     {
         await using var app = await StartAsync();
         var held = await app.Locks.Mutex("stock").AcquireAsync(TimeSpan.Zero);
@@ -55,14 +55,14 @@ public sealed class GrpcTests
         });
 
         var call = new Stock.StockClient(channel).TakeAsync(Apples).ResponseAsync;
-        await Eventually.BecomesTrueAsync(() => app.Locks.Asked.Count > 1, "the first attempt was rejected");
+        await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count > 1, "the first attempt was rejected");
         await held.DisposeAsync();
 
-        (await call.WithPatience()).Name.ShouldBe("apples under stock");
+        (await call.WithTestTimeout()).Name.ShouldBe("apples under stock");
     }
 
     [Fact]
-    public async Task A_store_that_is_down_makes_the_service_unavailable()
+    public async Task Grpc_call_fails_with_Unavailable_if_the_lock_store_is_down()
     {
         await using var app = await StartAsync();
         app.Locks.IsDown = true;
@@ -72,15 +72,15 @@ public sealed class GrpcTests
     }
 
     [Fact]
-    public async Task A_missing_value_is_an_invalid_argument_that_names_it()
+    public async Task Grpc_call_fails_with_InvalidArgument_if_a_value_is_missing()
     {
         await using var app = await StartAsync("stock:{header:größe}");
         using var channel = Connect(app);
 
-        var refused = await Should.ThrowAsync<RpcException>(async () => await new Stock.StockClient(channel).TakeAsync(Apples));
+        var rejected = await Should.ThrowAsync<RpcException>(async () => await new Stock.StockClient(channel).TakeAsync(Apples));
 
-        refused.StatusCode.ShouldBe(StatusCode.InvalidArgument);
-        refused.Status.Detail.ShouldBe("The value of {header:größe} is missing or empty.");
+        rejected.StatusCode.ShouldBe(StatusCode.InvalidArgument);
+        rejected.Status.Detail.ShouldBe("The value of {header:größe} is missing or empty.");
     }
 
     [Theory]
@@ -88,7 +88,7 @@ public sealed class GrpcTests
     [InlineData(GrpcWebMode.GrpcWeb, false)]
     [InlineData(GrpcWebMode.GrpcWebText, true)]
     [InlineData(GrpcWebMode.GrpcWebText, false)]
-    public async Task A_browser_s_client_is_told_the_same(GrpcWebMode mode, bool isTranslatedFirst)
+    public async Task Grpc_Web_call_fails_with_Aborted_if_its_lock_is_held(GrpcWebMode mode, bool isTranslatedFirst)
     {
         await using var app = await TestApp.StartBareAsync(
             app =>
@@ -118,14 +118,14 @@ public sealed class GrpcTests
     [Theory]
     [InlineData("class")]
     [InlineData("method")]
-    public async Task Its_own_lock_wins_over_a_base_that_disables_locking(string place)
+    public async Task Grpc_service_lock_overrides_DisableLocking_on_its_base(string place)
     {
         await using var app = await StartAsync(app => _ = place == "class" ? app.MapGrpcService<LockedClass>() : app.MapGrpcService<LockedMethod>());
         using var channel = Connect(app);
 
         await new Stock.StockClient(channel).TakeAsync(Apples);
 
-        app.Locks.Granted.ShouldBe([place]);
+        app.Locks.Acquired.ShouldBe([place]);
     }
 
     private static Task<TestApp> StartAsync(string template = "stock") => StartAsync(app => app.MapGrpcService<StockService>().RequireLock(template));

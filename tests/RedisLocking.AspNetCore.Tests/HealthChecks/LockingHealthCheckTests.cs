@@ -8,29 +8,29 @@ namespace RedisLocking.AspNetCore.Tests.HealthChecks;
 [Tier.Unit]
 public sealed class LockingHealthCheckTests : IDisposable
 {
-    private readonly DirectedLocks _locks = new();
+    private readonly FakeLockProvider _locks = new();
     private readonly ManualTime _time = new();
 
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task A_store_that_answers_is_healthy_and_a_lock_was_taken_and_released()
+    public async Task Health_check_acquires_and_releases_a_lock_and_reports_healthy()
     {
         var entry = await CheckAsync();
 
         entry.Status.ShouldBe(HealthStatus.Healthy);
         entry.Data.Keys.ShouldBe(["acquireMilliseconds", "releaseMilliseconds"], ignoreOrder: true);
-        _locks.Granted.ShouldHaveSingleItem().ShouldStartWith("health-check:");
+        _locks.Acquired.ShouldHaveSingleItem().ShouldStartWith("health-check:");
         _locks.Released.ShouldBe(1);
     }
 
     [Fact]
-    public async Task A_store_that_is_slow_is_degraded_and_its_latency_is_in_the_data()
+    public async Task Health_check_reports_degraded_with_the_latency_if_the_store_is_slow()
     {
         var gate = new TaskCompletionSource();
         _locks.ReleaseGate = gate.Task;
         var check = CheckAsync(checks => checks.AddLocking(degradedAbove: TimeSpan.FromMilliseconds(100)));
-        await _locks.ReleaseAsked.WithPatience();
+        await _locks.ReleaseStarted.WithTestTimeout();
         _time.Advance(TimeSpan.FromMilliseconds(150));
         gate.SetResult();
 
@@ -44,7 +44,7 @@ public sealed class LockingHealthCheckTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_store_that_does_not_answer_is_unhealthy(bool acquiring)
+    public async Task Health_check_reports_unhealthy_if_the_store_is_unavailable(bool acquiring)
     {
         _locks.IsDown = acquiring;
         _locks.ReleaseFails = !acquiring;
@@ -57,7 +57,7 @@ public sealed class LockingHealthCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Name_status_and_tags_are_the_registration_s()
+    public async Task Health_check_uses_the_registered_name_failure_status_and_tags()
     {
         _locks.IsDown = true;
 
@@ -69,12 +69,12 @@ public sealed class LockingHealthCheckTests : IDisposable
     }
 
     [Fact]
-    public void A_limit_of_nothing_is_refused() =>
+    public void Health_check_registration_throws_for_a_zero_latency_threshold() =>
         Should.Throw<ArgumentOutOfRangeException>(() => new ServiceCollection().AddHealthChecks().AddLocking(degradedAbove: TimeSpan.Zero))
             .ParamName.ShouldBe("degradedAbove");
 
     [Fact]
-    public async Task Checks_at_the_same_time_do_not_refuse_each_other()
+    public async Task Concurrent_health_checks_do_not_conflict()
     {
         var reports = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => CheckAsync()));
 
@@ -89,6 +89,6 @@ public sealed class LockingHealthCheckTests : IDisposable
         var services = new ServiceCollection().AddLogging().AddSingleton<ILockProvider>(_locks).AddSingleton<TimeProvider>(_time);
         add(services.AddHealthChecks());
         await using var provider = services.BuildServiceProvider();
-        return await provider.GetRequiredService<HealthCheckService>().CheckHealthAsync().WithPatience();
+        return await provider.GetRequiredService<HealthCheckService>().CheckHealthAsync().WithTestTimeout();
     }
 }

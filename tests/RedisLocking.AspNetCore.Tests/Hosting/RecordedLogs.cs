@@ -9,7 +9,7 @@ internal sealed class RecordedLogs : ILoggerProvider
     public ConcurrentQueue<(string Category, LogLevel Level, int Id, string Text)> Lines { get; } = new();
 
     /// <summary>Gets the entries that this package logged at the specified level or higher.</summary>
-    public IEnumerable<(int Id, string Text)> Ours(LogLevel level) =>
+    public IEnumerable<(int Id, string Text)> FromLibrary(LogLevel level) =>
         Lines.Where(line => line.Level >= level && line.Category.StartsWith("RedisLocking.AspNetCore", StringComparison.Ordinal))
             .Select(line => (line.Id, line.Text));
 

@@ -11,7 +11,7 @@ internal static class RequestTimeouts
     /// Triggers the request timeout immediately. The timeout middleware doesn't use a <see cref="TimeProvider"/>, so this cancels the source of its
     /// cancellation token.
     /// </summary>
-    public static void PassTimeout(this HttpContext context)
+    public static void TriggerTimeout(this HttpContext context)
     {
         var timeout = context.Features.GetRequiredFeature<IHttpRequestTimeoutFeature>().RequestTimeoutToken;
         Unsafe.As<CancellationToken, CancellationTokenSource>(ref timeout).Cancel();

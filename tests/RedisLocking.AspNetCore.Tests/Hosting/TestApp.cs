@@ -12,7 +12,7 @@ internal sealed class TestApp : IAsyncDisposable
 {
     private readonly WebApplication _app;
 
-    private TestApp(WebApplication app, DirectedLocks locks, RecordedLogs logs, HttpClient http)
+    private TestApp(WebApplication app, FakeLockProvider locks, RecordedLogs logs, HttpClient http)
     {
         _app = app;
         Locks = locks;
@@ -20,7 +20,7 @@ internal sealed class TestApp : IAsyncDisposable
         Http = http;
     }
 
-    public DirectedLocks Locks { get; }
+    public FakeLockProvider Locks { get; }
 
     public RecordedLogs Logs { get; }
 
@@ -61,11 +61,11 @@ internal sealed class TestApp : IAsyncDisposable
     /// <summary>Starts an application with only an <see cref="ILockProvider"/> and the specified pipeline and services.</summary>
     public static async Task<TestApp> StartBareAsync(Action<WebApplication> pipeline, Action<IServiceCollection> services, bool onKestrel = false)
     {
-        var locks = new DirectedLocks();
+        var locks = new FakeLockProvider();
         var logs = new RecordedLogs();
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions { EnvironmentName = Environments.Production });
         builder.Logging.ClearProviders().AddProvider(logs).SetMinimumLevel(LogLevel.Debug);
-        builder.Services.AddSingleton<ILockProvider>(locks).AddSingleton(locks.Answers);
+        builder.Services.AddSingleton<ILockProvider>(locks).AddSingleton(locks.ResponseStore);
         services(builder.Services);
         if (onKestrel)
             builder.WebHost.UseUrls("http://127.0.0.1:0");

@@ -20,7 +20,7 @@ public sealed class AtMostOnceTests
     [InlineData(401)]
     [InlineData(409)]
     [InlineData(502)]
-    public async Task Every_answer_is_replayed(int status)
+    public async Task AtMostOnce_replays_responses_with_any_status_code(int status)
     {
         await using var app = await StartAsync(() => Results.Text($"Run {++_runs}", statusCode: status));
 
@@ -31,7 +31,7 @@ public sealed class AtMostOnceTests
     }
 
     [Fact]
-    public async Task After_an_exception_the_outcome_is_unknown()
+    public async Task AtMostOnce_returns_410_after_the_handler_throws()
     {
         await using var app = await StartAsync(string () => throw new FormatException($"Run {++_runs}"));
         await Should.ThrowAsync<FormatException>(() => app.Http.PostAsync("", ["a"]));
@@ -43,7 +43,7 @@ public sealed class AtMostOnceTests
     }
 
     [Fact]
-    public async Task A_repeated_request_is_409_while_the_lock_is_held_and_410_when_the_process_seems_dead()
+    public async Task AtMostOnce_returns_409_while_the_key_is_locked_and_410_after_the_lock_is_lost()
     {
         var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var app = await StartAsync(
@@ -62,12 +62,12 @@ public sealed class AtMostOnceTests
         (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(410);
 
         gate.SetResult();
-        await first.WithPatience();
+        await first.WithTestTimeout();
         _runs.ShouldBe(1);
     }
 
     [Fact]
-    public async Task A_conflict_of_the_endpoints_lock_leaves_the_key_usable()
+    public async Task AtMostOnce_key_remains_usable_after_an_endpoint_lock_conflict()
     {
         await using var app = await StartAsync([Locked("order")] () => $"Run {++_runs}");
         await using (await app.Locks.Mutex("order").AcquireAsync(TimeSpan.Zero))
@@ -79,10 +79,10 @@ public sealed class AtMostOnceTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_handler_does_not_run_if_its_start_cannot_be_recorded(bool isOutage)
+    public async Task AtMostOnce_handler_does_not_run_if_its_start_cannot_be_recorded(bool isOutage)
     {
         using var locks = new InMemoryLockProvider();
-        await using var app = await StartAsync(() => ++_runs, services => services.AddSingleton<IAnswerStore>(new KeepsNothing(locks.Answers, isOutage)));
+        await using var app = await StartAsync(() => ++_runs, services => services.AddSingleton<IAnswerStore>(new FailingResponseStore(locks.Answers, isOutage)));
 
         (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(503);
 
@@ -90,11 +90,11 @@ public sealed class AtMostOnceTests
     }
 
     [Fact]
-    public async Task A_failure_after_the_commit_does_not_replace_the_committed_answer()
+    public async Task AtMostOnce_failure_after_the_commit_does_not_replace_the_committed_response()
     {
-        await using var app = await StartAsync(async (HttpContext context, IAnswerStore answers) =>
+        await using var app = await StartAsync(async (HttpContext context, IAnswerStore responseStore) =>
         {
-            await context.KeepAnswerAsync(Results.Text("paid"), answer => answers.KeepAsync(answer).AsTask());
+            await context.KeepAnswerAsync(Results.Text("paid"), response => responseStore.KeepAsync(response).AsTask());
             return Results.Problem("The receipt was not sent.");
         });
 
@@ -103,7 +103,7 @@ public sealed class AtMostOnceTests
     }
 
     [Fact]
-    public async Task A_policy_that_also_proceeds_without_the_store_stops_the_start() =>
+    public async Task Startup_fails_when_AtMostOnce_is_combined_with_WhenUnavailable_Proceed() =>
         (await Should.ThrowAsync<InvalidOperationException>(() => IdempotentApp.StartAsync(
             app => app.MapPost("/", () => "").RequireIdempotency(Once with { WhenUnavailable = WhenUnavailable.Proceed })))).Message.ShouldContain("Remove one of them");
 

@@ -13,7 +13,7 @@ namespace RedisLocking.AspNetCore.Tests.Idempotency;
 public sealed class FormTests
 {
     [Fact]
-    public async Task A_form_with_an_antiforgery_token_is_compared_with_the_first_one()
+    public async Task Duplicate_form_is_replayed_and_a_changed_form_returns_422()
     {
         var runs = 0;
         await using var app = await TestApp.StartBareAsync(
@@ -36,7 +36,7 @@ public sealed class FormTests
     }
 
     [Fact]
-    public async Task An_endpoint_does_not_run_if_its_form_was_read_too_early()
+    public async Task Idempotent_endpoint_throws_if_earlier_middleware_has_read_the_form()
     {
         await using var app = await TestApp.StartBareAsync(
             app =>

@@ -50,17 +50,17 @@ internal static class IdempotentApp
         return http.SendAsync(request);
     }
 
-    public static async Task<int> StatusAsync(this Task<HttpResponseMessage> answer)
+    public static async Task<int> StatusAsync(this Task<HttpResponseMessage> pendingResponse)
     {
-        using var response = await answer;
+        using var response = await pendingResponse;
         return (int)response.StatusCode;
     }
 
     public static bool IsReplay(this HttpResponseMessage response) => response.Headers.TryGetValues("Idempotent-Replayed", out var values) && values.Single() == "true";
 
-    public static async Task<string> TextAsync(this Task<HttpResponseMessage> answer)
+    public static async Task<string> TextAsync(this Task<HttpResponseMessage> pendingResponse)
     {
-        using var response = await answer;
+        using var response = await pendingResponse;
         response.IsSuccessStatusCode.ShouldBeTrue(response.ToString());
         return await response.Content.ReadAsStringAsync();
     }

@@ -15,7 +15,7 @@ public sealed class InnerMiddlewareTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_error_handler_does_not_write_into_half_an_answer(bool asksFirst)
+    public async Task Error_handler_does_not_append_to_a_partial_response(bool checksHasStarted)
     {
         await using var app = await IdempotentApp.StartAsync(
             app =>
@@ -26,7 +26,7 @@ public sealed class InnerMiddlewareTests
                     {
                         await next(context);
                     }
-                    catch (FormatException) when (!asksFirst || !context.Response.HasStarted)
+                    catch (FormatException) when (!checksHasStarted || !context.Response.HasStarted)
                     {
                         await Results.BadRequest("bad row").ExecuteAsync(context);
                     }
@@ -46,7 +46,7 @@ public sealed class InnerMiddlewareTests
     }
 
     [Fact]
-    public async Task The_error_of_an_endpoint_that_throws_has_the_headers_of_callbacks()
+    public async Task Error_response_includes_headers_from_OnStarting_callbacks()
     {
         await using var app = await TestApp.StartBareAsync(
             app =>
@@ -68,7 +68,7 @@ public sealed class InnerMiddlewareTests
     [InlineData("gzip", null, "")]
     [InlineData("gzip", "br, GZIP", "gzip")]
     [InlineData("gzip", "*", "gzip")]
-    public async Task A_replay_has_a_coding_that_its_client_accepts(string first, string? second, string coding)
+    public async Task Replay_uses_a_content_encoding_that_the_client_accepts(string first, string? second, string coding)
     {
         await using var app = await IdempotentApp.StartAsync(
             app =>
@@ -89,7 +89,7 @@ public sealed class InnerMiddlewareTests
     }
 
     [Fact]
-    public async Task A_coding_that_cannot_be_undone_is_406_for_a_client_that_does_not_accept_it()
+    public async Task Replay_returns_406_when_the_encoding_is_unaccepted_and_cannot_be_decoded()
     {
         await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", [Idempotent] (HttpResponse response) =>
         {

@@ -15,10 +15,10 @@ public sealed class InterruptedRequestTests
     private TestApp? _app;
     private int _runs;
 
-    private DirectedLocks Locks => _app!.Locks;
+    private FakeLockProvider Locks => _app!.Locks;
 
     [Fact]
-    public async Task An_answer_that_was_cut_off_when_the_lock_was_lost_is_not_kept()
+    public async Task Response_truncated_by_a_lost_lock_is_not_stored()
     {
         await using var app = _app = await IdempotentApp.StartAsync(app => app.MapPost("/", (HttpContext context) => CountAsync(context)).RequireIdempotency());
 
@@ -32,7 +32,7 @@ public sealed class InterruptedRequestTests
         {
             yield return 1;
             if (++_runs == 1)
-                Locks.Lose(Locks.Granted.First());
+                Locks.Lose(Locks.Acquired.First());
             await Task.Yield();
             context.RequestAborted.ThrowIfCancellationRequested(); // ASP.NET Core catches the exception and truncates the response.
             yield return 2;
@@ -40,24 +40,24 @@ public sealed class InterruptedRequestTests
     }
 
     [Fact]
-    public async Task A_request_that_lost_its_lock_while_it_waited_for_another_one_runs_again()
+    public async Task Request_that_loses_its_key_while_waiting_for_another_lock_runs_on_retry()
     {
         await using var app = _app = await IdempotentApp.StartAsync(
             app => app.MapPost("/", () => $"Run {++_runs}").RequireIdempotency().RequireLock("order", new LockPolicy { Wait = Timeout.InfiniteTimeSpan }));
         var order = await app.Locks.Mutex("order").AcquireAsync(TimeSpan.Zero);
         var first = app.Http.PostAsync("", ["a"]);
-        await Eventually.BecomesTrueAsync(() => app.Locks.Asked.Count == 3, "the request waits for 'order'");
+        await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 3, "the request waits for 'order'");
 
-        app.Locks.Lose(app.Locks.Granted.Last());
+        app.Locks.Lose(app.Locks.Acquired.Last());
 
-        using var stopped = await first.WithPatience();
+        using var stopped = await first.WithTestTimeout();
         await stopped.ProblemAsync(HttpStatusCode.ServiceUnavailable);
         await order.ReleaseAsync();
-        (await app.Http.PostAsync("", ["a"]).TextAsync().WithPatience()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("", ["a"]).TextAsync().WithTestTimeout()).ShouldBe("Run 1");
     }
 
     [Fact]
-    public async Task The_answer_of_a_request_that_was_aborted_is_not_kept()
+    public async Task Response_of_an_aborted_request_is_not_stored()
     {
         await using var app = _app = await IdempotentApp.StartAsync(
             app => app.MapPost("/", () =>
@@ -68,22 +68,22 @@ public sealed class InterruptedRequestTests
             }).RequireIdempotency(new IdempotencyPolicy { Wait = Timeout.InfiniteTimeSpan }).RequireLock("order", new LockPolicy { WhenLost = WhenLost.Abort }),
             onKestrel: true);
 
-        await Should.ThrowAsync<HttpRequestException>(() => app.Http.PostAsync("", ["a"]).WithPatience());
+        await Should.ThrowAsync<HttpRequestException>(() => app.Http.PostAsync("", ["a"]).WithTestTimeout());
 
-        using var second = await app.Http.PostAsync("", ["a"]).WithPatience();
+        using var second = await app.Http.PostAsync("", ["a"]).WithTestTimeout();
         (await second.Content.ReadAsStringAsync(), second.IsReplay()).ShouldBe(("Run 2", false));
     }
 
     [Fact]
-    public async Task An_answer_is_not_stored_with_the_data_after_the_lock_was_lost()
+    public async Task KeepAnswerAsync_does_not_store_the_response_after_the_lock_is_lost()
     {
-        var isKept = false;
+        var isStored = false;
         await using var app = _app = await IdempotentApp.StartAsync(app => app.MapPost("/", async (HttpContext context) =>
         {
-            Locks.Lose(Locks.Granted.Single());
+            Locks.Lose(Locks.Acquired.Single());
             return await context.KeepAnswerAsync(Results.Text("cut off"), _ =>
             {
-                isKept = true;
+                isStored = true;
                 return Task.CompletedTask;
             });
         }).RequireIdempotency());
@@ -91,32 +91,32 @@ public sealed class InterruptedRequestTests
         using var stopped = await app.Http.PostAsync("", ["a"]);
 
         await stopped.ProblemAsync(HttpStatusCode.ServiceUnavailable);
-        isKept.ShouldBeFalse();
+        isStored.ShouldBeFalse();
     }
 
     [Fact]
-    public async Task A_stream_ends_with_its_client_and_does_not_run_again()
+    public async Task Stream_is_canceled_when_the_client_disconnects_and_does_not_run_again()
     {
         await using var app = await IdempotentApp.StartAsync(
             app => app.MapPost("/", (HttpContext context) => TypedResults.ServerSentEvents(EndlessAsync(context)))
                 .RequireIdempotency(new IdempotencyPolicy { Wait = Timeout.InfiniteTimeSpan }),
             onKestrel: true);
-        using var hangingUp = new CancellationTokenSource();
-        var first = app.Http.PostAsync("", ["a"], cancellationToken: hangingUp.Token);
-        await _started.Task.WithPatience();
+        using var disconnect = new CancellationTokenSource();
+        var first = app.Http.PostAsync("", ["a"], cancellationToken: disconnect.Token);
+        await _started.Task.WithTestTimeout();
 
-        await hangingUp.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => first.WithPatience());
-        await _stopped.Task.WithPatience();
+        await disconnect.CancelAsync();
+        await Should.ThrowAsync<OperationCanceledException>(() => first.WithTestTimeout());
+        await _stopped.Task.WithTestTimeout();
 
-        using var second = await app.Http.PostAsync("", ["a"]).WithPatience();
+        using var second = await app.Http.PostAsync("", ["a"]).WithTestTimeout();
         await second.ProblemAsync(HttpStatusCode.Gone);
 
         async IAsyncEnumerable<string> EndlessAsync(HttpContext context)
         {
             yield return "1";
             _started.SetResult();
-            await context.RequestAborted.CancelledAsync();
+            await context.RequestAborted.WaitForCancellationAsync();
             _stopped.SetResult();
             context.RequestAborted.ThrowIfCancellationRequested();
         }

@@ -16,18 +16,18 @@ public sealed class KeyTemplateTests
     [Theory]
     [InlineData("{header:x-requestid}")]
     [InlineData("{body:id}")]
-    public async Task A_request_runs_once_for_the_key_that_the_template_names(string key)
+    public async Task Request_runs_once_for_each_key_that_the_template_produces(string key)
     {
         await using var app = await StartAsync(new IdempotentAttribute { Key = key });
 
-        int[] answers = [await RunAsync(app, "a"), await RunAsync(app, "b"), await RunAsync(app, "a")];
+        int[] results = [await RunAsync(app, "a"), await RunAsync(app, "b"), await RunAsync(app, "a")];
 
-        answers.ShouldBe([1, 2, 1]);
+        results.ShouldBe([1, 2, 1]);
         (await SendAsync(app, "a", amount: 2)).StatusCode.ShouldBe(HttpStatusCode.UnprocessableEntity);
     }
 
     [Fact]
-    public async Task A_request_without_its_key_is_told_where_the_key_belongs()
+    public async Task Missing_template_key_returns_400_with_the_placeholder()
     {
         await using var app = await StartAsync(new IdempotentAttribute { Key = "{header:x-requestid}" });
 
@@ -39,7 +39,7 @@ public sealed class KeyTemplateTests
     [Theory]
     [InlineData("{header:x-requestid}")]
     [InlineData("{form:id}")]
-    public async Task Without_an_optional_key_each_request_runs(string key)
+    public async Task Every_request_runs_when_the_optional_key_is_absent(string key)
     {
         await using var app = await StartAsync(new IdempotentAttribute { Key = key, RequireKey = false });
 
@@ -50,31 +50,31 @@ public sealed class KeyTemplateTests
     [InlineData("{body:request_id}", new[] { 24, 29 })]
     [InlineData("{header:x-request-id}", new[] { 29 })]
     [InlineData("{header:x-requestid}", new int[0])]
-    public async Task An_optional_key_that_no_request_has_is_reported(string key, int[] warnings)
+    public async Task Warning_is_logged_when_no_request_includes_the_optional_key(string key, int[] warnings)
     {
         await using var app = await StartAsync(new IdempotentAttribute { Key = key, RequireKey = false });
 
         await RunAsync(app, "a");
         await RunAsync(app, "");
 
-        app.Logs.Ours(LogLevel.Warning).Select(line => line.Id).ShouldBe(warnings);
+        app.Logs.FromLibrary(LogLevel.Warning).Select(line => line.Id).ShouldBe(warnings);
     }
 
     [Fact]
-    public async Task A_key_may_have_braces_as_in_the_header()
+    public async Task Template_key_can_contain_braces()
     {
         await using var app = await StartAsync(new IdempotentAttribute { Key = "{header:x-requestid}" });
 
-        int[] answers = [await RunAsync(app, "{a}"), await RunAsync(app, "a"), await RunAsync(app, "{a}")];
+        int[] results = [await RunAsync(app, "{a}"), await RunAsync(app, "a"), await RunAsync(app, "{a}")];
 
-        answers.ShouldBe([1, 2, 1]);
+        results.ShouldBe([1, 2, 1]);
     }
 
     [Theory]
     [InlineData("x-requestid", "has no placeholder")]
     [InlineData("{session:id}", "whose source 'session' is unknown")]
-    public async Task A_wrong_template_stops_the_start(string key, string mistake) =>
-        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(new IdempotentAttribute { Key = key }))).Message.ShouldContain(mistake);
+    public async Task Startup_fails_when_the_key_template_is_invalid(string key, string expectedError) =>
+        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(new IdempotentAttribute { Key = key }))).Message.ShouldContain(expectedError);
 
     private static async Task<HttpResponseMessage> SendAsync(TestApp app, string id, int amount = 1)
     {

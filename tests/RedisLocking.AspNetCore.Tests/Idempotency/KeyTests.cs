@@ -15,7 +15,7 @@ public sealed class KeyTests
 {
     private int _runs;
 
-    public static TheoryData<string[]> UnusableKeys => new()
+    public static TheoryData<string[]> InvalidKeys => new()
     {
         { [] },
         { [""] },
@@ -30,8 +30,8 @@ public sealed class KeyTests
     };
 
     [Theory]
-    [MemberData(nameof(UnusableKeys))]
-    public async Task A_key_that_is_missing_or_unusable_is_400_and_nothing_runs(string[] keys)
+    [MemberData(nameof(InvalidKeys))]
+    public async Task Missing_or_invalid_idempotency_key_returns_400_without_running_the_handler(string[] keys)
     {
         await using var app = await StartAsync();
 
@@ -48,7 +48,7 @@ public sealed class KeyTests
     [InlineData("a\u0001b")]
     [InlineData("a\u007fb")]
     [InlineData("a\u00e9b")]
-    public async Task An_empty_key_a_control_character_and_one_beyond_ascii_are_400_also_where_no_key_is_required(string key)
+    public async Task Empty_or_non_printable_key_returns_400_even_when_the_key_is_optional(string key)
     {
         await using var app = await StartAsync(onKestrel: true);
         using var connection = new TcpClient();
@@ -63,7 +63,7 @@ public sealed class KeyTests
     }
 
     [Fact]
-    public async Task A_request_without_a_key_runs_each_time_where_none_is_required()
+    public async Task Request_without_a_key_runs_every_time_when_the_key_is_optional()
     {
         await using var app = await StartAsync();
 
@@ -76,7 +76,7 @@ public sealed class KeyTests
     }
 
     [Fact]
-    public async Task A_key_of_255_characters_is_used_and_quotes_are_no_part_of_it()
+    public async Task Key_can_have_255_characters_excluding_its_quotes()
     {
         await using var app = await StartAsync();
         var longest = new string('~', 255);
@@ -89,7 +89,7 @@ public sealed class KeyTests
     [InlineData("required", """{"name":"ada"}""", "required", """{"name":"bob"}""")]
     [InlineData("required?x=1", "{}", "required?x=2", "{}")]
     [InlineData("orders/1", "{}", "orders/2", "{}")]
-    public async Task The_key_of_another_request_is_422(string path, string body, string otherPath, string otherBody)
+    public async Task Reusing_a_key_for_a_different_request_returns_422(string path, string body, string otherPath, string otherBody)
     {
         await using var app = await StartAsync();
         (await app.Http.PostAsync(path, ["a"], body).TextAsync()).ShouldBe("Run 1");
@@ -101,7 +101,7 @@ public sealed class KeyTests
     }
 
     [Fact]
-    public async Task A_key_belongs_to_its_caller_method_and_route()
+    public async Task Idempotency_key_is_scoped_to_caller_method_and_route()
     {
         await using var app = await StartAsync();
 
@@ -123,7 +123,7 @@ public sealed class KeyTests
     }
 
     [Fact]
-    public async Task A_request_that_only_reads_needs_no_key()
+    public async Task GET_request_does_not_require_an_idempotency_key()
     {
         await using var app = await StartAsync();
 
@@ -132,7 +132,7 @@ public sealed class KeyTests
     }
 
     [Fact]
-    public async Task A_body_above_the_limit_is_413_and_one_at_the_limit_reaches_the_endpoint()
+    public async Task Body_above_the_size_limit_returns_413_and_body_at_the_limit_is_accepted()
     {
         await using var app = await IdempotentApp.StartAsync(
             app => app.MapPost("/", async (HttpRequest request) => (await new StreamReader(request.Body).ReadToEndAsync()).Length).RequireIdempotency(new IdempotencyPolicy { MaxRequestBytes = 10 }),
@@ -151,7 +151,7 @@ public sealed class KeyTests
     }
 
     [Fact]
-    public async Task A_form_that_is_built_again_is_the_same_request()
+    public async Task Multipart_form_with_a_new_boundary_is_the_same_request()
     {
         await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", async (HttpRequest request) => $"{(await request.ReadFormAsync())["name"]} {++_runs}").RequireIdempotency());
 

@@ -28,7 +28,7 @@ public sealed class ReplayTests
     [InlineData("redirect", 1)]
     [InlineData("late-header", 2)]
     [InlineData("disposed", 1)]
-    public async Task A_replay_is_byte_for_byte_the_first_answer(string path, int httpVersion)
+    public async Task Replay_is_identical_to_the_first_response(string path, int httpVersion)
     {
         var runs = 0;
         await using var app = await StartAsync(() => ++runs, httpVersion);
@@ -53,7 +53,7 @@ public sealed class ReplayTests
     }
 
     [Fact]
-    public async Task A_replay_sets_no_cookie_unless_the_policy_keeps_it()
+    public async Task Replay_omits_cookies_unless_the_policy_stores_them()
     {
         await using var app = await IdempotentApp.StartAsync(app =>
         {
@@ -86,7 +86,7 @@ public sealed class ReplayTests
     [InlineData(400, true)]
     [InlineData(403, true)]
     [InlineData(404, true)]
-    public async Task Final_answers_are_kept_and_others_are_not(int status, bool isKept)
+    public async Task Only_responses_with_a_final_status_are_stored(int status, bool isStored)
     {
         var runs = 0;
         await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", () => Results.Text($"{++runs}", statusCode: status)).RequireIdempotency());
@@ -95,12 +95,12 @@ public sealed class ReplayTests
         using var second = await app.Http.PostAsync("", ["a"]);
 
         ((int)second.StatusCode).ShouldBe(status);
-        second.IsReplay().ShouldBe(isKept);
-        runs.ShouldBe(isKept ? 1 : 2);
+        second.IsReplay().ShouldBe(isStored);
+        runs.ShouldBe(isStored ? 1 : 2);
     }
 
     [Fact]
-    public async Task The_policy_chooses_other_statuses_but_never_keeps_one_that_is_not_final()
+    public async Task KeepStatus_can_exclude_a_status_but_cannot_include_a_non_final_one()
     {
         var runs = 0;
         await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/{status}", (int status) => Results.Text($"{++runs}", statusCode: status))
@@ -117,7 +117,7 @@ public sealed class ReplayTests
     }
 
     [Fact]
-    public async Task A_policy_that_fails_leaves_no_lock_behind()
+    public async Task Idempotency_lock_is_released_when_KeepStatus_throws()
     {
         await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", () => "")
             .RequireIdempotency(new IdempotencyPolicy { KeepStatus = _ => throw new InvalidOperationException("The policy fails.") }));
@@ -128,7 +128,7 @@ public sealed class ReplayTests
     }
 
     [Fact]
-    public async Task An_answer_that_is_too_large_or_a_stream_is_sent_and_the_request_does_not_run_again()
+    public async Task Oversized_or_streamed_response_is_sent_and_a_retry_returns_410()
     {
         var runs = 0;
         await using var app = await IdempotentApp.StartAsync(

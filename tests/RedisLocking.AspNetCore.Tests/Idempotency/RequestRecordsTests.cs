@@ -22,19 +22,19 @@ public sealed class RequestRecordsTests : IDisposable
     [InlineData("billing", "other bytes")]
     [InlineData("shipping", "bytes")]
     [InlineData("shipping", "other bytes")]
-    public async Task A_paused_request_cannot_store_its_answer_after_the_next_one_has_begun(string application, string bytes)
+    public async Task Paused_request_cannot_store_its_response_after_a_newer_request_starts(string application, string bytes)
     {
         var paused = Request("billing");
         var next = Request(application, bytes);
-        var ofPaused = await BeginAsync(paused, token: 1);
+        var pausedVerdict = await BeginAsync(paused, token: 1);
 
         (await BeginAsync(next, token: 2)).ShouldBeOfType<Verdict.Run>();
 
-        (await KeepAsync(paused, ofPaused, token: 1)).ShouldBeFalse();
+        (await StoreAsync(paused, pausedVerdict, token: 1)).ShouldBeFalse();
     }
 
     [Fact]
-    public async Task A_request_that_was_paused_before_it_began_does_not_run()
+    public async Task Request_with_an_older_fencing_token_does_not_run()
     {
         await BeginAsync(Request("billing"), token: 2);
 
@@ -42,24 +42,24 @@ public sealed class RequestRecordsTests : IDisposable
     }
 
     [Fact]
-    public async Task The_answer_of_the_second_twin_outlives_that_of_the_first()
+    public async Task Stored_responses_of_twin_endpoints_expire_independently()
     {
         var billing = Request("billing");
         var shipping = Request("shipping");
-        await KeepAsync(billing, await BeginAsync(billing, token: 1), token: 1);
+        await StoreAsync(billing, await BeginAsync(billing, token: 1), token: 1);
         _time.Advance(KeepFor * 0.9);
-        await KeepAsync(shipping, await BeginAsync(shipping, token: 2), token: 2);
+        await StoreAsync(shipping, await BeginAsync(shipping, token: 2), token: 2);
         _time.Advance(KeepFor * 0.9);
 
-        (await BeginAsync(shipping, token: 3)).ShouldBeOfType<Verdict.Replay>().Answer.Origin!.Application.ShouldBe("shipping");
+        (await BeginAsync(shipping, token: 3)).ShouldBeOfType<Verdict.Replay>().Response.Origin!.Application.ShouldBe("shipping");
         (await BeginAsync(billing, token: 4)).ShouldBeOfType<Verdict.Run>();
     }
 
     [Fact]
-    public async Task A_key_is_free_when_its_answer_has_ended_although_it_was_replayed_lately()
+    public async Task Key_can_be_reused_after_its_response_expires_despite_a_recent_replay()
     {
         var first = Request("billing");
-        await KeepAsync(first, await BeginAsync(first, token: 1), token: 1);
+        await StoreAsync(first, await BeginAsync(first, token: 1), token: 1);
         _time.Advance(KeepFor * 0.9);
         (await BeginAsync(first, token: 2)).ShouldBeOfType<Verdict.Replay>();
         _time.Advance(KeepFor * 0.2);
@@ -76,9 +76,9 @@ public sealed class RequestRecordsTests : IDisposable
     private Task<Verdict> BeginAsync(IdempotentRequest request, long token) =>
         new RequestRecords(_locks.Answers, request, KeepFor).BeginAsync(new FencingToken(token), records: null, CancellationToken.None);
 
-    private ValueTask<bool> KeepAsync(IdempotentRequest request, Verdict verdict, long token) =>
-        new PendingAnswer(_locks.Answers, new IdempotencyPolicy(), request, verdict.ShouldBeOfType<Verdict.Run>().Record, new Lease(new FencingToken(token)))
-            .KeepAsync(new KeptAnswer(200, [], Array.Empty<byte>()));
+    private ValueTask<bool> StoreAsync(IdempotentRequest request, Verdict verdict, long token) =>
+        new PendingResponse(_locks.Answers, new IdempotencyPolicy(), request, verdict.ShouldBeOfType<Verdict.Run>().Record, new Lease(new FencingToken(token)))
+            .StoreAsync(new StoredResponse(200, [], Array.Empty<byte>()));
 
     private sealed record Lease(FencingToken FencingToken) : ILockLease
     {

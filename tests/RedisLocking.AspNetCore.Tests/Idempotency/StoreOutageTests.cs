@@ -14,15 +14,15 @@ public sealed class StoreOutageTests
     private int _runs;
 
     [Fact]
-    public async Task A_request_is_503_or_runs_as_the_policy_says()
+    public async Task Request_returns_503_or_proceeds_during_a_store_outage_according_to_its_policy()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var app = await StartAsync(redis);
         (await app.Http.PostAsync("closed", ["a"]).TextAsync()).ShouldBe("Run 1");
 
         redis.Pause();
-        using var closed = await app.Http.PostAsync("closed", ["a"]).WithPatience();
-        (await app.Http.PostAsync("open", ["a"]).TextAsync().WithPatience()).ShouldBe("Run 2");
+        using var closed = await app.Http.PostAsync("closed", ["a"]).WithTestTimeout();
+        (await app.Http.PostAsync("open", ["a"]).TextAsync().WithTestTimeout()).ShouldBe("Run 2");
         redis.Resume();
 
         await closed.ProblemAsync(HttpStatusCode.ServiceUnavailable);
@@ -30,19 +30,19 @@ public sealed class StoreOutageTests
     }
 
     [Fact]
-    public async Task An_answer_that_cannot_be_stored_is_sent_and_a_repeated_request_runs_again()
+    public async Task Response_that_cannot_be_stored_is_still_sent_and_the_failure_is_logged()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var app = await StartAsync(redis);
 
-        (await app.Http.PostAsync("stops", ["a"]).TextAsync().WithPatience()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("stops", ["a"]).TextAsync().WithTestTimeout()).ShouldBe("Run 1");
         redis.Resume();
 
         app.Logs.Lines.ShouldContain(line => line.Id == 9 && line.Text.Contains("could not be stored", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task The_store_has_neither_the_key_nor_the_answer_in_clear()
+    public async Task Store_contains_neither_the_key_nor_the_response_in_plaintext()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var app = await StartAsync(redis);

@@ -15,7 +15,7 @@ public sealed class StoredDigestTests
     [InlineData("json", "80e1fb58808fbea0dc7c824fc5202f944ae99c7b6cfed9dec947f95203ab0276")]
     [InlineData("form", "8eff9c63d73326cec05556a011e1ce3ccb95b8011331053aadbcdd83a0484f50")]
     [InlineData("multipart", "d7b6da45805421cf564b1bc7db9c278597a74b833eacacc6493ac9b371297f94")]
-    public async Task Request_digests_equal_those_of_the_previous_release(string kind, string expected)
+    public async Task Request_digests_match_the_previous_release(string kind, string expected)
     {
         (await HashDigestsAsync(kind, isContentFirst: false)).ShouldBe(expected);
 

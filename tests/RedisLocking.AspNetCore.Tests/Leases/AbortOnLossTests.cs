@@ -22,12 +22,12 @@ public sealed class AbortOnLossTests
 
         locks.Dispose();
 
-        (await server.SeenAtAbort.Task.WithPatience()).ShouldBeTrue();
+        (await server.SeenAtAbort.Task.WithTestTimeout()).ShouldBeTrue();
         server.WasAbortedOnThreadPool.ShouldBeTrue("a server logs the abort, which must not occupy a thread that signals losses");
     }
 
     [Fact]
-    public async Task A_request_has_the_token_of_its_server_again_when_its_lease_has_ended()
+    public async Task RequestAborted_is_restored_when_AbortOnLoss_is_disposed()
     {
         using var locks = new InMemoryLockProvider();
         await using var lease = await locks.Mutex("a").AcquireAsync(TimeSpan.Zero);

@@ -10,7 +10,7 @@ namespace RedisLocking.AspNetCore.Tests.Leases;
 public sealed class LeaseInjectionTests
 {
     [Fact]
-    public async Task A_parameter_the_features_and_the_accessor_give_the_same_lease()
+    public async Task Parameter_feature_and_accessor_return_the_same_lease()
     {
         await using var app = await TestApp.StartAsync(app => app.MapGet("/", (HttpContext context, ILockLease lease, ILockLeaseAccessor accessor) =>
         {
@@ -23,7 +23,7 @@ public sealed class LeaseInjectionTests
     }
 
     [Fact]
-    public async Task A_service_that_the_handler_calls_is_given_the_lease()
+    public async Task Lease_is_injected_into_a_scoped_service()
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapGet("/", (Payments payments) => payments.Lease.Name.Value).RequireLock("a"), services: services => services.AddScoped<Payments>());
@@ -34,9 +34,9 @@ public sealed class LeaseInjectionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_scope_that_the_handler_opens_and_closes_does_not_end_the_lock(bool isAsync)
+    public async Task Disposing_a_nested_scope_does_not_release_the_lock(bool isAsync)
     {
-        await using var app = await TestApp.StartAsync(app => app.MapGet("/", async (IServiceScopeFactory scopes, DirectedLocksView locks) =>
+        await using var app = await TestApp.StartAsync(app => app.MapGet("/", async (IServiceScopeFactory scopes, LockInspector locks) =>
         {
             var scope = scopes.CreateAsyncScope();
             scope.ServiceProvider.GetRequiredService<ILockLease>().Name.Value.ShouldBe("a");
@@ -45,26 +45,26 @@ public sealed class LeaseInjectionTests
             else
                 scope.Dispose();
             return await locks.IsHeldAsync("a");
-        }).RequireLock("a"), services: services => services.AddSingleton<DirectedLocksView>());
+        }).RequireLock("a"), services: services => services.AddSingleton<LockInspector>());
 
         (await app.Http.GetStringAsync("")).ShouldBe("true");
         app.Locks.Released.ShouldBe(1);
     }
 
     [Fact]
-    public async Task A_handler_may_release_early()
+    public async Task Handler_can_release_the_injected_lease_early()
     {
-        await using var app = await TestApp.StartAsync(app => app.MapGet("/", async (ILockLease lease, DirectedLocksView locks) =>
+        await using var app = await TestApp.StartAsync(app => app.MapGet("/", async (ILockLease lease, LockInspector locks) =>
         {
             await lease.ReleaseAsync();
             return await locks.IsHeldAsync("a");
-        }).RequireLock("a"), services: services => services.AddSingleton<DirectedLocksView>());
+        }).RequireLock("a"), services: services => services.AddSingleton<LockInspector>());
 
         (await app.Http.GetStringAsync("")).ShouldBe("false");
     }
 
     [Fact]
-    public async Task A_lease_where_there_is_no_lock_is_an_error_that_says_so()
+    public async Task Injecting_a_lease_into_an_unlocked_endpoint_throws()
     {
         await using var app = await TestApp.StartAsync(app => app.MapGet("/", (ILockLease lease) => lease.Name.Value));
 
@@ -73,7 +73,7 @@ public sealed class LeaseInjectionTests
     }
 
     [Fact]
-    public async Task Work_that_goes_on_after_the_request_sees_no_lease()
+    public async Task Task_that_outlives_its_request_sees_no_lease()
     {
         var ended = new TaskCompletionSource();
         Task<bool>? left = null;
@@ -100,8 +100,8 @@ public sealed class LeaseInjectionTests
         public ILockLease Lease => lease;
     }
 
-    private sealed class DirectedLocksView(ILockProvider locks)
+    private sealed class LockInspector(ILockProvider locks)
     {
-        public Task<bool> IsHeldAsync(string name) => ((DirectedLocks)locks).IsHeldAsync(name);
+        public Task<bool> IsHeldAsync(string name) => ((FakeLockProvider)locks).IsHeldAsync(name);
     }
 }

@@ -12,7 +12,7 @@ namespace RedisLocking.AspNetCore.Tests.Optimistic;
 public sealed class ETagTests
 {
     [Fact]
-    public async Task What_was_read_is_written_with_its_tag_and_the_tag_after_that_is_another()
+    public async Task Write_with_the_current_ETag_succeeds_and_returns_a_new_ETag()
     {
         await using var app = await StartAsync();
         var first = await PutAsync(app, "one", "*", HttpStatusCode.PreconditionFailed);
@@ -27,7 +27,7 @@ public sealed class ETagTests
     }
 
     [Fact]
-    public async Task A_stale_tag_is_412_with_the_present_one()
+    public async Task Stale_ETag_returns_412_with_the_current_ETag()
     {
         await using var app = await StartAsync();
         await app.Http.PostAsJsonAsync("/pages/a", "one");
@@ -45,7 +45,7 @@ public sealed class ETagTests
     [InlineData("\"abc\"")]
     [InlineData("\"0\"")]
     [InlineData("\"99999999999999999999\"")]
-    public async Task A_tag_that_is_no_version_of_ours_matches_nothing(string tag)
+    public async Task ETag_that_is_not_a_valid_version_returns_412(string tag)
     {
         await using var app = await StartAsync();
         await app.Http.PostAsJsonAsync("/pages/a", "one");
@@ -55,21 +55,21 @@ public sealed class ETagTests
     [Theory]
     [InlineData("abc")]
     [InlineData("\"1\", \"2\"")]
-    public async Task A_header_that_is_not_one_tag_is_400(string header)
+    public async Task If_Match_header_that_is_not_a_single_entity_tag_returns_400(string header)
     {
         await using var app = await StartAsync();
         await PutAsync(app, "two", header, HttpStatusCode.BadRequest);
     }
 
     [Fact]
-    public async Task A_request_without_a_tag_is_428_where_one_is_required()
+    public async Task Missing_If_Match_header_returns_428_when_it_is_required()
     {
         await using var app = await StartAsync();
         await (await app.Http.PutAsJsonAsync("/pages/a", "one")).ProblemAsync(HttpStatusCode.PreconditionRequired);
     }
 
     [Fact]
-    public async Task Who_has_the_version_already_is_answered_304()
+    public async Task Matching_If_None_Match_header_returns_304()
     {
         await using var app = await StartAsync();
         await app.Http.PostAsJsonAsync("/pages/a", "one");
@@ -82,7 +82,7 @@ public sealed class ETagTests
     }
 
     [Fact]
-    public async Task A_conflict_without_a_tag_is_409_and_a_store_that_does_not_answer_503()
+    public async Task Conflict_without_If_Match_returns_409_and_a_store_outage_returns_503()
     {
         await using var app = await StartAsync();
         await app.Http.PostAsJsonAsync("/pages/a", "one");

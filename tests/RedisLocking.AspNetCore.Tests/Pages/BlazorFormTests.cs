@@ -11,7 +11,7 @@ namespace RedisLocking.AspNetCore.Tests.Pages;
 public sealed class BlazorFormTests(TestBrowser browser)
 {
     [Fact]
-    public async Task A_person_opens_the_page_and_sends_its_form_under_the_lock()
+    public async Task Blazor_page_opens_without_the_lock_and_submits_its_form_under_the_lock()
     {
         await using var app = await TestApp.StartAsync(
             app =>

@@ -15,7 +15,7 @@ public sealed class ConflictInFormTests
     private static readonly LockedAttribute InForm = new("{form:Name}") { ShowConflictInForm = true };
 
     [Fact]
-    public async Task A_Razor_page_keeps_what_was_typed_and_can_be_sent_again_even_if_it_runs_at_most_once()
+    public async Task Razor_page_redisplays_its_input_after_a_conflict_and_can_be_resubmitted_with_AtMostOnce()
     {
         await using var app = await TestApp.StartBareAsync(
             app => app.MapRazorPages().RequireLock(InForm)
@@ -32,7 +32,7 @@ public sealed class ConflictInFormTests
     }
 
     [Fact]
-    public async Task A_Blazor_page_is_shown_without_its_handler()
+    public async Task Blazor_page_displays_a_conflict_without_running_its_handler()
     {
         await using var app = await StartBlazorAsync(app => app.MapRazorComponents<Club>().ForRoute("/club").RequireLock(InForm));
 
@@ -45,7 +45,7 @@ public sealed class ConflictInFormTests
     [Theory]
     [InlineData("/not-found", TryAgain)]
     [InlineData("/error", "own page")]
-    public async Task The_status_page_of_the_application_is_used_unless_it_says_not_found(string statusPage, string shown)
+    public async Task Conflict_uses_the_status_code_page_unless_it_is_a_not_found_page(string statusPage, string shown)
     {
         await using var app = await StartBlazorAsync(app =>
         {
@@ -58,7 +58,7 @@ public sealed class ConflictInFormTests
     }
 
     [Fact]
-    public async Task An_endpoint_that_cannot_show_a_form_without_the_lock_stops_the_start()
+    public async Task Startup_fails_if_an_endpoint_does_not_support_ShowConflictInForm()
     {
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => StartBlazorAsync(app =>
         {

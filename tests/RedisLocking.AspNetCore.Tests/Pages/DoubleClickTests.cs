@@ -20,7 +20,7 @@ public sealed class DoubleClickTests
         var form = await BrowserForm.OpenAsync(app, "join");
         var seen = app.Services.GetRequiredService<SeenValue>();
         Task<HttpResponseMessage>? second = null;
-        seen.Meanwhile = () => Task.FromResult(second = form.SendAsync("ann"));
+        seen.DuringHandler = () => Task.FromResult(second = form.SendAsync("ann"));
 
         using var first = await form.SendAsync("ann");
         using var shown = await second!;
@@ -30,7 +30,7 @@ public sealed class DoubleClickTests
     }
 
     [Fact]
-    public async Task A_policy_that_names_its_headers_keeps_no_cookie()
+    public async Task Replayed_form_has_no_cookie_if_the_policy_excludes_it()
     {
         await using var app = await StartAsync(Once with { ExcludedHeaders = ["Set-Cookie"] });
         var form = await BrowserForm.OpenAsync(app, "join");
@@ -53,7 +53,7 @@ public sealed class DoubleClickTests
     }
 
     [Fact]
-    public async Task Another_browser_gets_neither_the_answer_nor_its_cookie()
+    public async Task Another_browser_receives_neither_the_stored_response_nor_its_cookie()
     {
         await using var app = await StartAsync(Once);
         var form = await BrowserForm.OpenAsync(app, "join");
@@ -82,13 +82,13 @@ public sealed class DoubleClickTests
 
     [Fact]
     [Tier.System]
-    public async Task So_is_one_whose_rendering_is_streamed()
+    public async Task Blazor_form_with_streaming_rendering_is_replayed()
     {
         await using var app = await TestApp.StartBareAsync(
             app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Streamed>().RequireIdempotency(Once),
             services => services.AddEndpointLocking().AddSingleton<SeenValue>().AddRazorComponents());
         var form = await BrowserForm.OpenAsync(app, "streamed");
-        app.Services.GetRequiredService<SeenValue>().Meanwhile = () => Task.Delay(50);
+        app.Services.GetRequiredService<SeenValue>().DuringHandler = () => Task.Delay(50);
         var first = await (await form.SendAsync("")).Content.ReadAsStringAsync();
 
         using var shown = await form.SendAsync("");
@@ -113,12 +113,12 @@ public sealed class DoubleClickTests
     }
 
     [Fact]
-    public async Task A_form_above_the_limit_is_logged_with_the_option()
+    public async Task Form_above_MaxRequestBytes_returns_413_and_logs_the_option()
     {
         await using var app = await StartAsync(Once with { MaxRequestBytes = 10 });
 
         (await (await BrowserForm.OpenAsync(app, "join")).SendAsync("ann")).StatusCode.ShouldBe(HttpStatusCode.RequestEntityTooLarge);
-        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("MaxRequestBytes, which is 10");
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("MaxRequestBytes, which is 10");
     }
 
     private static bool IsReplay(HttpResponseMessage response) => response.Headers.Contains("Idempotent-Replayed");

@@ -15,7 +15,7 @@ public sealed class InteractivePageTests
     [InlineData("/routed", true, 22)]
     [InlineData("/routed", false, null)]
     [InlineData("/static", true, null)]
-    public async Task The_start_says_if_clicks_may_bypass_the_lock(string route, bool hasRenderModes, int? warning)
+    public async Task Startup_warns_if_interactive_events_might_bypass_the_lock(string route, bool hasRenderModes, int? warning)
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapRazorComponents<Club>().DisableLocking().ForRoute(route).RequireLock("a"),

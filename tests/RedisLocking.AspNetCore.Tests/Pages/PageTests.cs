@@ -11,7 +11,7 @@ public sealed class PageTests(TestBrowser browser)
 {
     [Fact]
     [Tier.System]
-    public async Task A_person_opens_a_page_and_sends_its_form_under_the_lock()
+    public async Task Razor_page_opens_without_the_lock_and_submits_its_form_under_the_lock()
     {
         await using var app = await TestApp.StartAsync(app => app.MapRazorPages(), services: OnlyPages.Add("/Team"), onKestrel: true);
         await using var held = await app.Locks.Mutex("team:blue").AcquireAsync(TimeSpan.Zero);
@@ -31,7 +31,7 @@ public sealed class PageTests(TestBrowser browser)
     }
 
     [Fact]
-    public async Task Only_the_methods_that_the_lock_names_take_it()
+    public async Task Razor_page_acquires_its_lock_only_for_the_listed_HTTP_methods()
     {
         await using var app = await TestApp.StartAsync(app => app.MapRazorPages(), services: OnlyPages.Add("/Edit"));
         await using var held = await app.Locks.Mutex("edit:7").AcquireAsync(TimeSpan.Zero);
@@ -39,8 +39,8 @@ public sealed class PageTests(TestBrowser browser)
         (await app.Http.GetStringAsync("edit/7")).Trim().ShouldBe("shown");
         using var head = await app.Http.SendAsync(new HttpRequestMessage(HttpMethod.Head, "edit/7"));
         head.StatusCode.ShouldBe(HttpStatusCode.OK);
-        using var refused = await app.Http.PostAsync("edit/7", null);
-        refused.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        using var rejected = await app.Http.PostAsync("edit/7", null);
+        rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
         using var saved = await app.Http.PostAsync("edit/8", null);
         (await saved.Content.ReadAsStringAsync()).Trim().ShouldBe("saved");
     }
@@ -50,11 +50,11 @@ public sealed class PageTests(TestBrowser browser)
         "The handler HandlerModel.OnGet of the page '/Wrong/Handler' cannot have its own lock, and cannot disable the lock of the page. "
         + "Put [Locked] on the page model")]
     [InlineData("/Wrong/Template", "the route 'wrong/template' has no parameter of that name")]
-    public async Task A_page_whose_lock_cannot_work_stops_the_start(string page, string mistake)
+    public async Task Startup_fails_if_a_Razor_page_has_an_invalid_lock(string page, string expectedError)
     {
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(app => app.MapRazorPages(), services: OnlyPages.Add(page)));
 
-        failure.Message.ShouldContain(mistake);
+        failure.Message.ShouldContain(expectedError);
         failure.Message.ShouldContain(page);
     }
 }

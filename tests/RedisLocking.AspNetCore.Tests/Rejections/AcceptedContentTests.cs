@@ -21,7 +21,7 @@ public sealed class AcceptedContentTests
     [InlineData("text/html;q=0, application/problem+json", "application/problem+json")]
     [InlineData("text/event-stream", "application/problem+json")]
     [InlineData("no media type", "application/problem+json")]
-    public async Task A_browser_gets_a_page_and_a_program_problem_details(string? accept, string expected)
+    public async Task Rejection_is_HTML_for_browsers_and_problem_details_for_other_clients(string? accept, string expected)
     {
         await using var app = await StartAsync();
 
@@ -34,7 +34,7 @@ public sealed class AcceptedContentTests
     }
 
     [Fact]
-    public async Task What_the_application_says_stays_text_in_the_page()
+    public async Task Custom_problem_title_is_HTML_encoded_in_the_error_page()
     {
         await using var app = await StartAsync(locking => locking.OnRejected = (rejected, _) =>
         {
@@ -48,7 +48,7 @@ public sealed class AcceptedContentTests
     }
 
     [Fact]
-    public async Task The_application_s_own_pages_for_errors_are_shown()
+    public async Task Browser_receives_the_status_code_page_of_the_application()
     {
         await using var app = await TestApp.StartBareAsync(
             app =>

@@ -14,7 +14,7 @@ public sealed class RejectionTests
     private const string Secret = "s3cret";
 
     [Fact]
-    public async Task A_conflict_is_409_with_a_hint_when_to_ask_again()
+    public async Task Conflict_returns_409_with_Retry_After()
     {
         await using var app = await StartAsync();
         await using var held = await app.Locks.Mutex($"order:{Secret}").AcquireAsync(TimeSpan.Zero);
@@ -23,11 +23,11 @@ public sealed class RejectionTests
 
         await response.ProblemAsync(HttpStatusCode.Conflict);
         response.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(1));
-        await ShouldTellNothingAsync(app, response, held);
+        await ShouldNotLeakDetailsAsync(app, response, held);
     }
 
     [Fact]
-    public async Task A_store_that_is_down_is_503_with_a_hint_when_to_ask_again()
+    public async Task Unavailable_lock_store_returns_503_with_Retry_After()
     {
         await using var app = await StartAsync();
         app.Locks.IsDown = true;
@@ -37,11 +37,11 @@ public sealed class RejectionTests
         await response.ProblemAsync(HttpStatusCode.ServiceUnavailable);
         response.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(1));
         (await response.Content.ReadAsStringAsync()).ShouldNotContain(Secret);
-        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Id.ShouldBe(2);
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Id.ShouldBe(2);
     }
 
     [Fact]
-    public async Task A_policy_that_proceeds_serves_without_the_lock_when_the_store_is_down()
+    public async Task Proceed_policy_runs_without_the_lock_if_the_store_is_unavailable()
     {
         await using var app = await TestApp.StartAsync(app =>
             app.MapGet("/", (HttpContext context, ILockLeaseAccessor accessor) =>
@@ -50,14 +50,14 @@ public sealed class RejectionTests
         app.Locks.IsDown = true;
 
         (await app.Http.GetStringAsync("")).ShouldBe("True True");
-        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("is served without its lock");
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("is served without its lock");
 
         app.Locks.IsDown = false;
         (await app.Http.GetStringAsync("")).ShouldBe("False False");
     }
 
     [Fact]
-    public async Task A_policy_that_proceeds_does_not_serve_beside_a_holder_of_another_kind()
+    public async Task Proceed_policy_returns_503_if_the_name_is_held_as_another_lock_type()
     {
         await using var app = await TestApp.StartAsync(app =>
             app.MapGet("/", () => "").RequireLock("a", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }));
@@ -69,7 +69,7 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task A_policy_says_when_to_ask_again_in_whole_seconds()
+    public async Task Retry_After_is_rounded_up_to_whole_seconds()
     {
         await using var app = await TestApp.StartAsync(app =>
             app.MapGet("/", () => "").RequireLock("a", new LockPolicy { RetryAfter = TimeSpan.FromSeconds(2.1) }));
@@ -81,7 +81,7 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task The_application_s_own_problem_details_are_written()
+    public async Task Rejection_applies_CustomizeProblemDetails()
     {
         await using var app = await StartAsync(services: services =>
             services.AddProblemDetails(options => options.CustomizeProblemDetails = context => context.ProblemDetails.Extensions["node"] = "n1"));
@@ -93,7 +93,7 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task Another_status_may_be_chosen_for_a_conflict()
+    public async Task RejectionStatusCode_changes_the_status_of_a_conflict()
     {
         await using var app = await StartAsync(locking => locking.RejectionStatusCode = StatusCodes.Status423Locked);
         await using var held = await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero);
@@ -105,7 +105,7 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task OnRejected_changes_the_problem_and_is_told_why()
+    public async Task OnRejected_receives_the_reason_and_can_modify_the_problem()
     {
         var reasons = new List<(LockRejectionReason Reason, int? Status, double? RetryAfter)>();
         await using var app = await StartAsync(locking => locking.OnRejected = (rejected, _) =>
@@ -131,7 +131,7 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public async Task OnRejected_may_answer_itself()
+    public async Task OnRejected_can_write_the_response()
     {
         await using var app = await StartAsync(locking => locking.OnRejected = async (rejected, cancellationToken) =>
         {
@@ -152,7 +152,7 @@ public sealed class RejectionTests
     [InlineData("lost", HttpStatusCode.ServiceUnavailable)]
     [InlineData("unusable value", HttpStatusCode.BadRequest)]
     [InlineData("other", HttpStatusCode.InternalServerError)]
-    public async Task A_lock_s_exception_from_anywhere_has_the_answer_of_the_middleware(string kind, HttpStatusCode status)
+    public async Task Unhandled_lock_exception_produces_the_same_response_as_the_middleware(string kind, HttpStatusCode status)
     {
         await using var app = await TestApp.StartBareAsync(
             pipeline =>
@@ -178,13 +178,13 @@ public sealed class RejectionTests
         _ => new InvalidOperationException(Secret),
     };
 
-    private static async Task ShouldTellNothingAsync(TestApp app, HttpResponseMessage response, ILockLease held)
+    private static async Task ShouldNotLeakDetailsAsync(TestApp app, HttpResponseMessage response, ILockLease held)
     {
         var text = response.Headers + await response.Content.ReadAsStringAsync();
         text.ShouldNotContain(Secret);
         text.ShouldNotContain(held.LeaseId);
         text.ShouldNotContain(held.FencingToken.ToString());
-        app.Logs.Ours(LogLevel.Trace).Where(line => line.Text.Contains(Secret, StringComparison.Ordinal)).ShouldBeEmpty();
+        app.Logs.FromLibrary(LogLevel.Trace).Where(line => line.Text.Contains(Secret, StringComparison.Ordinal)).ShouldBeEmpty();
     }
 
     private static Task<TestApp> StartAsync(Action<LockingOptions>? locking = null, Action<IServiceCollection>? services = null) =>

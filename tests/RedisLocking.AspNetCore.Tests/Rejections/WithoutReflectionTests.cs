@@ -11,7 +11,7 @@ namespace RedisLocking.AspNetCore.Tests.Rejections;
 public sealed class WithoutReflectionTests
 {
     [Fact]
-    public async Task Refusals_keep_their_status_and_their_extensions()
+    public async Task Rejections_keep_their_status_and_extensions_without_JSON_reflection()
     {
         await using var app = await TestApp.StartBareAsync(
             app => app.MapPost("/", _ => Task.CompletedTask).RequireLock("order").RequireIdempotency(),

@@ -8,7 +8,7 @@ namespace RedisLocking.AspNetCore.Tests.Servers;
 internal sealed class ApiProcess : IAsyncDisposable
 {
     private static readonly string Assembly =
-        typeof(ApiProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "TestApi").Value!;
+        typeof(ApiProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(attribute => attribute.Key == "TestApi").Value!;
 
     private readonly Process _process;
 
@@ -16,13 +16,13 @@ internal sealed class ApiProcess : IAsyncDisposable
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { MaxConnectionsPerServer = 100 }) { Timeout = TimeSpan.FromMinutes(3) };
 
-    public static async Task<ApiProcess> StartAsync(RedisServer redis, params string[] more)
+    public static async Task<ApiProcess> StartAsync(RedisServer redis, params string[] extraArguments)
     {
-        var start = new ProcessStartInfo("dotnet", [Assembly, redis.ConnectionString, .. more]) { RedirectStandardInput = true, RedirectStandardOutput = true };
-        RunningTest.Needs(TestTier.System, "starts a program");
+        var start = new ProcessStartInfo("dotnet", [Assembly, redis.ConnectionString, .. extraArguments]) { RedirectStandardInput = true, RedirectStandardOutput = true };
+        RunningTest.RequireTier(TestTier.System, "starts a program");
         var api = new ApiProcess(Process.Start(start)!);
         api.Http.BaseAddress = new Uri(
-            await api._process.StandardOutput.ReadLineAsync().WithPatience() ?? throw new InvalidOperationException("The API process has exited."));
+            await api._process.StandardOutput.ReadLineAsync().WithTestTimeout() ?? throw new InvalidOperationException("The API process has exited."));
         return api;
     }
 
@@ -30,7 +30,7 @@ internal sealed class ApiProcess : IAsyncDisposable
     {
         Http.Dispose();
         _process.Kill();
-        await _process.WaitForExitAsync().WithPatience();
+        await _process.WaitForExitAsync().WithTestTimeout();
         _process.Dispose();
     }
 }

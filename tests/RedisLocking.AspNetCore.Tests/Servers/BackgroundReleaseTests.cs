@@ -14,7 +14,7 @@ public sealed class BackgroundReleaseTests
 
     [Fact]
     [Tier.System]
-    public async Task The_response_is_sent_before_Redis_has_the_release_and_the_next_request_is_not_refused()
+    public async Task Background_release_does_not_delay_the_response_or_reject_the_next_request()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var network = TcpProxy.Start(redis.Port);
@@ -24,26 +24,26 @@ public sealed class BackgroundReleaseTests
             app.MapGet("/next", () => "done").RequireLock("a");
         });
 
-        await app.Http.GetStringAsync("first").WithPatience();
+        await app.Http.GetStringAsync("first").WithTestTimeout();
 
         (await redis.CliAsync("EXISTS", "locks:{a}")).Number.ShouldBe(1);
         var next = app.Http.GetStringAsync("next");
         network.PassRequests();
-        (await next.WithPatience()).ShouldBe("done");
-        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+        (await next.WithTestTimeout()).ShouldBe("done");
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task A_loss_that_only_the_answer_reveals_is_still_logged_with_its_route()
+    public async Task Lost_lease_that_a_background_release_detects_is_logged()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var app = await StartAsync(
             redis.ConnectionString, app => app.MapGet("/", async () => (await redis.CliAsync("DEL", "locks:{a}")).Number).RequireLock("a", InBackground));
 
-        (await app.Http.GetStringAsync("").WithPatience()).ShouldBe("1");
+        (await app.Http.GetStringAsync("").WithTestTimeout()).ShouldBe("1");
 
         await Eventually.BecomesTrueAsync(
-            () => app.Logs.Ours(LogLevel.Warning).Any(line => line.Text.Contains("was lost before the request ended", StringComparison.Ordinal)),
+            () => app.Logs.FromLibrary(LogLevel.Warning).Any(line => line.Text.Contains("was lost before the request ended", StringComparison.Ordinal)),
             "the loss is logged");
     }
 

@@ -12,45 +12,45 @@ namespace RedisLocking.AspNetCore.Tests.Servers;
 public sealed class OutageTests
 {
     [Fact]
-    public async Task A_redis_that_hangs_is_503_or_is_done_without_as_the_policy_says()
+    public async Task Request_returns_503_or_proceeds_according_to_its_policy_if_Redis_hangs()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var app = await StartAsync(redis);
         (await app.Http.GetAsync("closed")).StatusCode.ShouldBe(HttpStatusCode.OK);
 
         redis.Pause();
-        using var closed = await app.Http.GetAsync("closed").WithPatience();
-        using var open = await app.Http.GetAsync("open").WithPatience();
+        using var closed = await app.Http.GetAsync("closed").WithTestTimeout();
+        using var open = await app.Http.GetAsync("open").WithTestTimeout();
         redis.Resume();
 
         await closed.ProblemAsync(HttpStatusCode.ServiceUnavailable);
         open.StatusCode.ShouldBe(HttpStatusCode.OK);
-        app.Logs.Ours(LogLevel.Warning).Select(line => line.Id).ShouldBe([2, 3]);
+        app.Logs.FromLibrary(LogLevel.Warning).Select(line => line.Id).ShouldBe([2, 3]);
     }
 
     [Fact]
-    public async Task A_redis_that_is_absent_does_not_stop_the_start_and_is_503()
+    public async Task Application_starts_and_returns_503_if_Redis_is_not_running()
     {
         await using var redis = await RedisServer.StartAsync();
         await redis.KillAsync();
         await using var app = await StartAsync(redis);
 
-        using var response = await app.Http.GetAsync("closed").WithPatience();
+        using var response = await app.Http.GetAsync("closed").WithTestTimeout();
 
         await response.ProblemAsync(HttpStatusCode.ServiceUnavailable);
     }
 
     [Fact]
-    public async Task A_redis_that_stops_under_a_request_does_not_keep_its_answer()
+    public async Task Response_is_sent_even_if_Redis_hangs_during_the_request()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var app = await StartAsync(redis);
 
-        using var response = await app.Http.GetAsync("stops").WithPatience();
+        using var response = await app.Http.GetAsync("stops").WithTestTimeout();
         redis.Resume();
 
         response.StatusCode.ShouldBe(HttpStatusCode.OK);
-        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("could not be released");
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("could not be released");
     }
 
     private static Task<TestApp> StartAsync(RedisServer redis) => TestApp.StartAsync(

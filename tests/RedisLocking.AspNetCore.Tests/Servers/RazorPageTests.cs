@@ -13,13 +13,13 @@ public sealed class RazorPageTests(RedisServerFixture redis)
     public async Task A_page_whose_model_is_locked_runs_under_its_lock()
     {
         await using var api = await ApiProcess.StartAsync(redis.Server);
-        var answers = new[] { api.Http.GetAsync(_path), api.Http.GetAsync(_path) };
+        var responses = new[] { api.Http.GetAsync(_path), api.Http.GetAsync(_path) };
 
-        using var refused = await (await Task.WhenAny(answers)).WithPatience();
+        using var rejected = await (await Task.WhenAny(responses)).WithTestTimeout();
         await api.Http.PostAsync("open-gate", null);
-        var served = (await Task.WhenAll(answers).WithPatience()).Single(answer => answer != refused);
+        var served = (await Task.WhenAll(responses).WithTestTimeout()).Single(response => response != rejected);
 
-        refused.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
         served.StatusCode.ShouldBe(HttpStatusCode.OK);
         (await served.Content.ReadAsStringAsync()).Trim().ShouldBe(_path.Replace('/', ':'));
     }
@@ -30,7 +30,7 @@ public sealed class RazorPageTests(RedisServerFixture redis)
         await using var api = await ApiProcess.StartAsync(redis.Server, "unlocked");
         await api.Http.PostAsync("open-gate", null);
 
-        using var response = await api.Http.GetAsync(_path).WithPatience();
+        using var response = await api.Http.GetAsync(_path).WithTestTimeout();
 
         response.StatusCode.ShouldBe(HttpStatusCode.InternalServerError);
     }

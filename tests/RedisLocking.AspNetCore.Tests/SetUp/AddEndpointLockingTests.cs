@@ -23,13 +23,13 @@ public sealed class AddEndpointLockingTests
     [InlineData("routing idempotency")]
     [InlineData("routing idempotency locking")]
     [InlineData("routing locking idempotency")]
-    public async Task With_any_middleware_an_endpoint_runs_once_under_its_lock(string middleware)
+    public async Task Endpoint_runs_once_under_its_lock_in_any_middleware_order(string middleware)
     {
         var runs = 0;
         await using var app = await StartAsync(app =>
         {
-            foreach (var one in middleware.Split(' '))
-                _ = one switch { "routing" => app.UseRouting(), "locking" => app.UseLocking(), _ => app.UseIdempotency() };
+            foreach (var name in middleware.Split(' '))
+                _ = name switch { "routing" => app.UseRouting(), "locking" => app.UseLocking(), _ => app.UseIdempotency() };
             app.MapPost("/", [Locked("a"), Idempotent] () => $"{Held} {++runs}");
         });
 
@@ -40,7 +40,7 @@ public sealed class AddEndpointLockingTests
     }
 
     [Fact]
-    public async Task The_lock_is_taken_after_the_user_is_known()
+    public async Task Lock_is_acquired_after_the_user_is_authenticated()
     {
         await using var app = await StartAsync(app =>
         {
@@ -75,7 +75,7 @@ public sealed class AddEndpointLockingTests
     [InlineData("short-circuit", "short")]
     [InlineData("no/such/route", "fallback")]
     [InlineData("fails", "error")]
-    public async Task An_endpoint_that_is_reached_in_an_unusual_way_has_its_own_lock(string path, string name)
+    public async Task Short_circuit_fallback_and_error_endpoints_acquire_their_locks(string path, string name)
     {
         await using var app = await StartAsync(
             app =>
@@ -92,7 +92,7 @@ public sealed class AddEndpointLockingTests
     }
 
     [Fact]
-    public async Task A_timeout_during_the_wait_for_the_lock_is_504()
+    public async Task Request_timeout_while_waiting_for_the_lock_returns_504()
     {
         var waiting = new TaskCompletionSource<HttpContext>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var app = await StartAsync(
@@ -110,7 +110,7 @@ public sealed class AddEndpointLockingTests
         await using var other = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
         var status = app.Http.PostAsync("", []).StatusAsync();
 
-        (await waiting.Task).PassTimeout();
+        (await waiting.Task).TriggerTimeout();
 
         (await status).ShouldBe(504);
     }
@@ -118,10 +118,10 @@ public sealed class AddEndpointLockingTests
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 0)]
-    public async Task A_store_that_no_repeated_request_would_read_is_warned_of(bool isAnswerStore, int warnings)
+    public async Task Startup_warns_about_an_idempotency_store_that_is_never_read(bool isAnswerStore, int warnings)
     {
         using var locks = new InMemoryLockProvider();
-        var own = new KeepsNothing(locks.Answers, isOutage: false);
+        var own = new FailingResponseStore(locks.Answers, isOutage: false);
         await using var app = await StartAsync(
             app => app.MapPost("/", [Idempotent] () => ""), services => services.AddSingleton(own).AddSingleton(isAnswerStore ? own : locks.Answers));
 
@@ -131,7 +131,7 @@ public sealed class AddEndpointLockingTests
     }
 
     [Fact]
-    public async Task A_wrong_attribute_stops_the_start()
+    public async Task Startup_fails_for_an_invalid_attribute_without_middleware_calls()
     {
         (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapPost("/", () => "").RequireLock("{route:id}"))))
             .Message.ShouldContain("has an invalid lock");
@@ -140,7 +140,7 @@ public sealed class AddEndpointLockingTests
     }
 
     [Fact]
-    public async Task Only_an_idempotent_endpoint_needs_a_store_for_answers()
+    public async Task Only_idempotent_endpoints_require_an_idempotency_store()
     {
         await using var app = await StartAsync(app => app.MapGet("/", [Locked("a")] () => Held), WithoutStore);
 
@@ -151,11 +151,11 @@ public sealed class AddEndpointLockingTests
         static void WithoutStore(IServiceCollection services) => services.RemoveAll<IAnswerStore>();
     }
 
-    private static Task<TestApp> StartAsync(Action<WebApplication> pipeline, Action<IServiceCollection>? more = null) =>
+    private static Task<TestApp> StartAsync(Action<WebApplication> pipeline, Action<IServiceCollection>? configureServices = null) =>
         TestApp.StartBareAsync(pipeline, services =>
         {
             services.AddEndpointLocking();
-            more?.Invoke(services);
+            configureServices?.Invoke(services);
         });
 }
 

@@ -74,7 +74,7 @@ public sealed class EndpointBuildTests
 
         await app.Http.PostJsonAsync("", Ann).TextAsync();
 
-        app.Locks.Granted.ShouldBe(["Ann", "ann"]);
+        app.Locks.Acquired.ShouldBe(["Ann", "ann"]);
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class EndpointBuildTests
 
         await app.Http.PostJsonAsync("first/users", Ann).TextAsync();
 
-        app.Locks.Granted.ShouldBe(["Ann", "ann"]);
+        app.Locks.Acquired.ShouldBe(["Ann", "ann"]);
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class EndpointBuildTests
         });
 
         (await app.Http.PostJsonAsync("second/users", Ann).TextAsync()).ShouldBe("/second");
-        app.Logs.Ours(LogLevel.Information).ShouldHaveSingleItem().Id.ShouldBe(28);
+        app.Logs.FromLibrary(LogLevel.Information).ShouldHaveSingleItem().Id.ShouldBe(28);
     }
 
     private static void MapBranch(IApplicationBuilder app, string path) => app.Map(path, branch =>

@@ -24,7 +24,7 @@ public sealed class LockedServiceMethodsTests
 
         (await app.Http.PostAsync("invoices", null).TextAsync()).ShouldBe("invoices");
 
-        app.Logs.Ours(LogLevel.Error).ShouldBeEmpty();
+        app.Logs.FromLibrary(LogLevel.Error).ShouldBeEmpty();
     }
 
     [ApiController]

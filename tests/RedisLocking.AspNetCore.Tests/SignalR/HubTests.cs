@@ -17,35 +17,35 @@ public sealed class HubTests
     [InlineData(HttpTransportType.WebSockets)]
     [InlineData(HttpTransportType.ServerSentEvents)]
     [InlineData(HttpTransportType.WebSockets | HttpTransportType.ServerSentEvents | HttpTransportType.LongPolling)]
-    public async Task A_connection_holds_the_lock_until_it_ends(HttpTransportType transport)
+    public async Task Hub_connection_holds_the_lock_until_it_closes(HttpTransportType transport)
     {
         await using var app = await StartAsync();
         await using (var first = Connect(app, transport))
         {
-            await first.StartAsync().WithPatience();
-            (await first.InvokeAsync<string>("Write", "Hello").WithPatience()).ShouldBe("Hello under edit:7");
+            await first.StartAsync().WithTestTimeout();
+            (await first.InvokeAsync<string>("Write", "Hello").WithTestTimeout()).ShouldBe("Hello under edit:7");
 
             await using var second = Connect(app, transport);
-            (await Should.ThrowAsync<HttpRequestException>(() => second.StartAsync().WithPatience())).StatusCode.ShouldBe(HttpStatusCode.Conflict);
-            (await first.InvokeAsync<string>("Write", "again").WithPatience()).ShouldBe("again under edit:7");
+            (await Should.ThrowAsync<HttpRequestException>(() => second.StartAsync().WithTestTimeout())).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+            (await first.InvokeAsync<string>("Write", "again").WithTestTimeout()).ShouldBe("again under edit:7");
         }
 
         await Eventually.BecomesTrueAsync(async () => !await app.Locks.IsHeldAsync("edit:7"), "the lock is free again");
         await using var third = Connect(app, transport);
-        await third.StartAsync().WithPatience();
+        await third.StartAsync().WithTestTimeout();
     }
 
     [Fact]
-    public async Task Long_polling_which_nothing_lasts_in_is_not_offered()
+    public async Task Long_polling_is_disabled_for_a_locked_hub()
     {
         await using var app = await StartAsync();
         await using var connection = Connect(app, HttpTransportType.LongPolling);
 
-        var refused = await Should.ThrowAsync<Exception>(() => connection.StartAsync().WithPatience());
+        var failure = await Should.ThrowAsync<Exception>(() => connection.StartAsync().WithTestTimeout());
 
-        refused.Message.ShouldContain(
+        failure.Message.ShouldContain(
             "(WebSockets failed: The transport is disabled by the client.) (ServerSentEvents failed: The transport is disabled by the client.)");
-        app.Locks.Granted.ShouldNotBeEmpty();
+        app.Locks.Acquired.ShouldNotBeEmpty();
         (await app.Locks.IsHeldAsync("edit:7")).ShouldBeFalse();
     }
 

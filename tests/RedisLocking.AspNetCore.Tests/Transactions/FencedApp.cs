@@ -23,7 +23,7 @@ internal static class FencedApp
             },
             collection =>
             {
-                collection.AddSingleton(provider => new RecordedDatabase(((DirectedLocks)provider.GetRequiredService<ILockProvider>()).Answers));
+                collection.AddSingleton(provider => new RecordedDatabase(((FakeLockProvider)provider.GetRequiredService<ILockProvider>()).ResponseStore));
                 collection.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<RecordedDatabase>());
                 _ = withMiddleware ? collection.AddIdempotency() : collection.AddEndpointLocking();
                 services?.Invoke(collection);

@@ -27,7 +27,7 @@ public sealed class FencedControllerTests
     [InlineData("once", "store, begin, guard key, keep, commit")] // Another connection must not write during the transaction.
     [InlineData("result", "own, store")]
     [InlineData("value", "own, store")]
-    public async Task The_stored_answer_has_the_JSON_of_the_controller(string path, string steps)
+    public async Task Stored_response_uses_the_JSON_settings_of_the_controller(string path, string steps)
     {
         await using var app = await StartAsync();
 
@@ -37,7 +37,7 @@ public sealed class FencedControllerTests
     }
 
     [Fact]
-    public async Task KeepAnswerAsync_keeps_the_location_and_needs_no_key()
+    public async Task KeepAnswerAsync_preserves_the_location_and_works_without_a_key()
     {
         await using var app = await StartAsync();
 
@@ -50,7 +50,7 @@ public sealed class FencedControllerTests
     }
 
     [Fact]
-    public async Task A_result_of_both_kinds_stays_that_of_a_minimal_API()
+    public async Task Result_that_is_both_an_IResult_and_an_action_result_is_executed_as_an_IResult()
     {
         await using var app = await StartAsync();
 
@@ -60,7 +60,7 @@ public sealed class FencedControllerTests
     [Theory]
     [InlineData("throws")]
     [InlineData("fails-later")]
-    public async Task An_exception_that_a_filter_answers_with_200_commits_and_keeps_nothing(string path)
+    public async Task Exception_that_a_filter_turns_into_200_commits_and_stores_nothing(string path)
     {
         await using var app = await StartAsync();
 
@@ -69,7 +69,7 @@ public sealed class FencedControllerTests
     }
 
     [Fact]
-    public async Task A_page_has_a_transaction_for_its_form()
+    public async Task Fenced_Razor_page_uses_a_transaction_only_for_its_form_post()
     {
         await using var app = await FencedApp.StartAsync(app => app.MapRazorPages(), OnlyPages.Add("/Stock"));
 
@@ -112,12 +112,12 @@ public sealed class FencedControllerTests
         }
 
         [HttpPost("both")]
-        public Task<IResult> Both() => HttpContext.KeepAnswerAsync(new OfBothKinds(), KeepAsync);
+        public Task<IResult> Both() => HttpContext.KeepAnswerAsync(new DualResult(), KeepAsync);
 
-        private Task KeepAsync(AnswerToKeep answer) => HttpContext.RequestServices.GetRequiredService<RecordedDatabase>().StepAsync("own");
+        private Task KeepAsync(AnswerToKeep response) => HttpContext.RequestServices.GetRequiredService<RecordedDatabase>().StepAsync("own");
     }
 
-    private sealed class OfBothKinds() : ObjectResult(new Member(Rank.Gold)), IResult
+    private sealed class DualResult() : ObjectResult(new Member(Rank.Gold)), IResult
     {
         public Task ExecuteAsync(HttpContext httpContext) => Results.Ok(Value).ExecuteAsync(httpContext);
     }

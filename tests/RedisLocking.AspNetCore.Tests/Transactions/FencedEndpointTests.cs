@@ -19,7 +19,7 @@ public sealed class FencedEndpointTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_commit_comes_before_the_release_and_before_the_first_byte(bool withMiddleware)
+    public async Task Fenced_commit_precedes_the_lock_release_and_the_first_response_byte(bool withMiddleware)
     {
         var hasStarted = false;
         await using var app = await FencedApp.StartAsync(
@@ -47,7 +47,7 @@ public sealed class FencedEndpointTests
     [InlineData(400, "rollback")]
     [InlineData(409, "rollback")]
     [InlineData(502, "rollback")]
-    public async Task Only_a_status_below_400_commits(int status, string end)
+    public async Task Fenced_endpoint_commits_only_for_a_status_below_400(int status, string end)
     {
         await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] () => Results.StatusCode(status)));
 
@@ -63,7 +63,7 @@ public sealed class FencedEndpointTests
     [InlineData("write", "outage", 500, $"{Written}, rollback")]
     [InlineData("commit", "outage", 500, $"{Written}, commit, rollback")] // The commit might have succeeded, so a retry isn't safe.
     [InlineData("commit", "serialization", 503, $"{Written}, commit, rollback")]
-    public async Task A_failure_never_shows_the_success_of_the_handler(string step, string failure, int status, string steps)
+    public async Task Failed_transaction_never_returns_the_success_response_of_the_handler(string step, string failure, int status, string steps)
     {
         await using var app = await StartAsync();
         app.Database().FailOnce(step, failure switch
@@ -83,7 +83,7 @@ public sealed class FencedEndpointTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_lost_lease_commits_nothing_also_if_the_database_has_ended_the_transaction(bool isEnded)
+    public async Task Lost_lease_commits_nothing_even_if_the_database_has_ended_the_transaction(bool isEnded)
     {
         await using var app = await StartAsync();
         app.Database().Before["write"] = () =>
@@ -96,13 +96,13 @@ public sealed class FencedEndpointTests
 
         await response.ProblemAsync(HttpStatusCode.ServiceUnavailable);
         app.Database().Steps.ShouldBe($"{Written}, rollback");
-        app.Logs.Ours(LogLevel.Warning).ShouldContain(line => line.Id == 18);
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldContain(line => line.Id == 18);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_request_that_has_timed_out_commits_nothing(bool isIdempotent)
+    public async Task Fenced_request_that_has_timed_out_commits_nothing(bool isIdempotent)
     {
         await using var app = await FencedApp.StartAsync(
             app =>
@@ -110,7 +110,7 @@ public sealed class FencedEndpointTests
                 app.UseRequestTimeouts();
                 app.MapPost("/", [Locked("a"), Fenced, Idempotent(RequireKey = false)] (HttpContext context) =>
                 {
-                    context.PassTimeout();
+                    context.TriggerTimeout();
                     return Results.Ok(new { Id = 1 });
                 }).WithRequestTimeout(TimeSpan.FromHours(1));
             },
@@ -123,22 +123,22 @@ public sealed class FencedEndpointTests
     [Theory]
     [InlineData("text/event-stream", 1)]
     [InlineData("text/plain", (32 * 1024 * 1024) + 1)]
-    public async Task A_stream_or_a_huge_answer_is_refused_even_if_the_handler_swallows_that(string type, int length)
+    public async Task Streamed_or_oversized_response_is_rejected_even_if_the_handler_swallows_the_exception(string type, int length)
     {
-        InvalidOperationException? refusal = null;
+        InvalidOperationException? rejection = null;
         await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] async (HttpResponse response) =>
         {
             response.ContentType = type;
-            refusal = await Should.ThrowAsync<InvalidOperationException>(() => response.Body.WriteAsync(new byte[length]).AsTask());
+            rejection = await Should.ThrowAsync<InvalidOperationException>(() => response.Body.WriteAsync(new byte[length]).AsTask());
         }));
 
         (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(500);
-        refusal!.Message.ShouldContain("The response cannot be a stream, or larger than 32 MiB");
+        rejection!.Message.ShouldContain("The response cannot be a stream, or larger than 32 MiB");
         app.Database().Steps.ShouldBe("begin, guard a, rollback");
     }
 
     [Fact]
-    public async Task An_answer_that_is_cut_off_commits_nothing()
+    public async Task Truncated_response_commits_nothing()
     {
         await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] (HttpResponse response) =>
         {
@@ -154,7 +154,7 @@ public sealed class FencedEndpointTests
     [InlineData("GET", "write")]
     [InlineData("POST", $"{Written}, commit")]
     [InlineData("PUT", "begin, write, commit")]
-    public async Task Without_its_lock_only_a_method_that_changes_something_has_a_transaction(string method, string steps)
+    public async Task Request_without_a_lock_gets_a_transaction_only_for_an_unsafe_HTTP_method(string method, string steps)
     {
         await using var app = await FencedApp.StartAsync(app =>
             app.MapGroup("").RequireLock(new LockedAttribute("a") { Methods = ["POST"] }).WithMetadata(new FencedAttribute()).Map("/", FencedApp.CreateAsync));
@@ -164,7 +164,7 @@ public sealed class FencedEndpointTests
     }
 
     [Fact]
-    public async Task A_request_that_is_refused_its_lock_begins_nothing()
+    public async Task Request_that_fails_to_acquire_its_lock_begins_no_transaction()
     {
         await using var app = await StartAsync();
         await using var other = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);

@@ -15,7 +15,7 @@ public sealed class BadInputTests
 {
     private const string Secret = "s3cret";
 
-    public static TheoryData<string, string> UnusableBodies => new()
+    public static TheoryData<string, string> InvalidBodies => new()
     {
         { """{}""", "{body:user.email} is missing or empty" },
         { """{"user":{}}""", "{body:user.email} is missing or empty" },
@@ -41,8 +41,8 @@ public sealed class BadInputTests
     };
 
     [Theory]
-    [MemberData(nameof(UnusableBodies))]
-    public async Task An_unusable_body_is_400(string body, string rule)
+    [MemberData(nameof(InvalidBodies))]
+    public async Task Body_without_a_valid_value_returns_400(string body, string rule)
     {
         await using var app = await StartAsync();
 
@@ -50,7 +50,7 @@ public sealed class BadInputTests
 
         var problem = await response.ProblemAsync(HttpStatusCode.BadRequest);
         problem.Detail().ShouldContain(rule);
-        await ShouldTellNothingAsync(app, response);
+        await ShouldNotLeakOrLockAsync(app, response);
     }
 
     [Theory]
@@ -58,18 +58,18 @@ public sealed class BadInputTests
     [InlineData("application/xml")]
     [InlineData("application/json; charset=utf-16")]
     [InlineData("application/x-www-form-urlencoded")]
-    public async Task A_body_that_is_no_json_by_its_content_type_is_415(string mediaType)
+    public async Task Body_with_a_non_JSON_content_type_returns_415(string mediaType)
     {
         await using var app = await StartAsync();
 
         using var response = await app.Http.PostJsonAsync("body", """{"user":{"email":"s3cret"}}""", mediaType);
 
         await response.ProblemAsync(HttpStatusCode.UnsupportedMediaType);
-        await ShouldTellNothingAsync(app, response);
+        await ShouldNotLeakOrLockAsync(app, response);
     }
 
     [Fact]
-    public async Task No_body_at_all_is_415()
+    public async Task Request_without_a_required_body_returns_415()
     {
         await using var app = await StartAsync();
 
@@ -82,7 +82,7 @@ public sealed class BadInputTests
     [InlineData(200, HttpStatusCode.OK)]
     [InlineData(201, HttpStatusCode.RequestEntityTooLarge)]
     [InlineData(100_000, HttpStatusCode.RequestEntityTooLarge)]
-    public async Task A_body_over_the_limit_is_413(int bytes, HttpStatusCode status)
+    public async Task Body_above_MaxBodyBytes_returns_413(int bytes, HttpStatusCode status)
     {
         await using var app = await StartAsync(locking => locking.MaxBodyBytes = 200, onKestrel: true);
         var body = """{"user":{"email":"ann"}}""".PadRight(bytes);
@@ -110,18 +110,18 @@ public sealed class BadInputTests
     [InlineData("header", "{header:X-Id} is missing or empty")]
     [InlineData("claim", "{claim:sub} is missing or empty")]
     [InlineData("optional", "{id} is missing or empty")]
-    public async Task A_value_that_is_missing_or_unusable_is_400(string path, string rule)
+    public async Task Missing_or_invalid_placeholder_value_returns_400(string path, string rule)
     {
         await using var app = await StartAsync();
 
         using var response = await app.Http.GetAsync(path);
 
         (await response.ProblemAsync(HttpStatusCode.BadRequest)).Detail().ShouldBe($"The value of {rule}.");
-        await ShouldTellNothingAsync(app, response);
+        await ShouldNotLeakOrLockAsync(app, response);
     }
 
     [Fact]
-    public async Task A_header_that_is_there_twice_is_400()
+    public async Task Duplicate_header_returns_400()
     {
         await using var app = await StartAsync(onKestrel: true);
 
@@ -130,15 +130,15 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task A_body_that_breaks_off_is_400()
+    public async Task Malformed_chunked_body_returns_400()
     {
         await using var app = await StartAsync(onKestrel: true);
 
-        var answer = await SendRawAsync(
+        var rawResponse = await SendRawAsync(
             app, "POST /body HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\nnonsense\r\n");
 
-        answer.ShouldStartWith("HTTP/1.1 400");
-        answer.ShouldContain("The body cannot be read.");
+        rawResponse.ShouldStartWith("HTTP/1.1 400");
+        rawResponse.ShouldContain("The body cannot be read.");
     }
 
     [Theory]
@@ -146,7 +146,7 @@ public sealed class BadInputTests
     [InlineData("application/x-www-form-urlencoded", "other=x", HttpStatusCode.BadRequest)]
     [InlineData("application/x-www-form-urlencoded", "name=x&name=y", HttpStatusCode.BadRequest)]
     [InlineData("multipart/form-data; boundary=b", "no such part", HttpStatusCode.BadRequest)]
-    public async Task A_form_that_does_not_name_the_lock_is_refused(string mediaType, string body, HttpStatusCode status)
+    public async Task Form_without_a_valid_value_is_rejected(string mediaType, string body, HttpStatusCode status)
     {
         await using var app = await StartAsync();
 
@@ -156,7 +156,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task A_form_whose_antiforgery_token_is_wrong_is_400()
+    public async Task Form_with_an_invalid_antiforgery_token_returns_400()
     {
         await using var app = await TestApp.StartBareAsync(
             pipeline =>
@@ -171,15 +171,15 @@ public sealed class BadInputTests
         using var response = await app.Http.PostAsync("", new FormUrlEncodedContent([new("name", Secret)]));
 
         (await response.ProblemAsync(HttpStatusCode.BadRequest)).Detail().ShouldContain("anti-forgery");
-        app.Locks.Granted.ShouldBeEmpty();
+        app.Locks.Acquired.ShouldBeEmpty();
     }
 
-    private static async Task ShouldTellNothingAsync(TestApp app, HttpResponseMessage response)
+    private static async Task ShouldNotLeakOrLockAsync(TestApp app, HttpResponseMessage response)
     {
         (await response.Content.ReadAsStringAsync()).ShouldNotContain(Secret);
         response.Headers.ToString().ShouldNotContain(Secret);
-        app.Logs.Ours(LogLevel.Trace).Where(line => line.Text.Contains(Secret, StringComparison.Ordinal)).ShouldBeEmpty();
-        app.Locks.Asked.ShouldBeEmpty();
+        app.Logs.FromLibrary(LogLevel.Trace).Where(line => line.Text.Contains(Secret, StringComparison.Ordinal)).ShouldBeEmpty();
+        app.Locks.Attempts.ShouldBeEmpty();
     }
 
     private static async Task<string> SendRawAsync(TestApp app, string request)
@@ -188,7 +188,7 @@ public sealed class BadInputTests
         await connection.ConnectAsync(app.Address.Host, app.Address.Port);
         var stream = connection.GetStream();
         await stream.WriteAsync(Encoding.ASCII.GetBytes(request));
-        return await new StreamReader(stream).ReadToEndAsync().WithPatience();
+        return await new StreamReader(stream).ReadToEndAsync().WithTestTimeout();
     }
 
     private static Task<TestApp> StartAsync(Action<LockingOptions>? locking = null, bool onKestrel = false) => TestApp.StartAsync(

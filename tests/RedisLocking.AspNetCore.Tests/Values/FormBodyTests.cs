@@ -15,27 +15,27 @@ public sealed class FormBodyTests
     private const int Large = 300_000;
 
     [Fact]
-    public async Task A_handler_that_streams_the_upload_gets_all_of_it()
+    public async Task Handler_can_stream_the_whole_upload_after_the_lock_reads_the_form()
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/", StreamAsync).RequireLock("album:{form:album}"), onKestrel: true);
 
         using var response = await app.Http.PostAsync("", Upload());
 
         (await response.Content.ReadAsStringAsync()).ShouldBe($"album 6, one {Large}, two {Large}");
-        app.Locks.Granted.ShouldBe(["album:summer"]);
+        app.Locks.Acquired.ShouldBe(["album:summer"]);
     }
 
     [Fact]
-    public async Task A_handler_that_is_given_the_files_reads_them_side_by_side()
+    public async Task Handler_can_read_two_uploaded_files_concurrently()
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapPost("/", async (IFormFileCollection files) =>
             {
-                using StreamReader one = new(files["one"]!.OpenReadStream()), two = new(files["two"]!.OpenReadStream());
+                using StreamReader first = new(files["one"]!.OpenReadStream()), second = new(files["two"]!.OpenReadStream());
                 var read = new StringBuilder();
                 for (var index = 0; index < 3; index++)
-                    read.Append((char)one.Read()).Append((char)two.Read());
-                return read.Append((await one.ReadToEndAsync()).Length + (await two.ReadToEndAsync()).Length).ToString();
+                    read.Append((char)first.Read()).Append((char)second.Read());
+                return read.Append((await first.ReadToEndAsync()).Length + (await second.ReadToEndAsync()).Length).ToString();
             }).DisableAntiforgery().RequireLock("album:{form:album}"),
             onKestrel: true);
 
@@ -45,7 +45,7 @@ public sealed class FormBodyTests
     }
 
     [Fact]
-    public async Task A_handler_reads_a_short_form_from_the_body()
+    public async Task Handler_can_read_a_URL_encoded_form_from_the_body()
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/", async (HttpRequest request) =>
         {

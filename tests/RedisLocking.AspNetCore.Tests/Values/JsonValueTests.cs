@@ -35,12 +35,12 @@ public sealed class JsonValueTests
 
     [Theory]
     [MemberData(nameof(Bodies))]
-    public async Task A_minimal_api_is_given_what_the_lock_is_named_by(string body) =>
+    public async Task Lock_name_matches_the_JSON_value_that_a_minimal_API_receives(string body) =>
         await CompareAsync(body, app => app.MapPost("/", (Message? message) => Text(message?.User?.Email)));
 
     [Theory]
     [MemberData(nameof(Bodies))]
-    public async Task A_binder_that_takes_case_for_a_difference_is_followed(string body) =>
+    public async Task Lock_name_matches_the_bound_JSON_value_with_case_sensitive_names(string body) =>
         await CompareAsync(
             body,
             app => app.MapPost("/", (Message? message) => Text(message?.User?.Email)),
@@ -61,33 +61,33 @@ public sealed class JsonValueTests
     [InlineData("true", "true")]
     [InlineData("false", "false")]
     [InlineData("\"05\"", "05")]
-    public void Read_AScalar_OneNumberHasOneText(string value, string text) => Read($$"""{"id":{{value}}}""").ShouldBe(text);
+    public void Read_Scalar_ReturnsCanonicalText(string value, string text) => Read($$"""{"id":{{value}}}""").ShouldBe(text);
 
     [Fact]
-    public void Read_TrailingCommasAndComments_AsTheOptionsSay()
+    public void Read_TrailingCommasAndComments_FollowsSerializerOptions()
     {
         const string Body = """{"id":1, /* or */ "id":2,}""";
         var lenient = new JsonSerializerOptions(JsonSerializerDefaults.Web) { AllowTrailingCommas = true, ReadCommentHandling = JsonCommentHandling.Skip };
 
         Read(Body, lenient).ShouldBe("2");
-        Should.Throw<UnusableRequestException>(() => Read(Body)).StatusCode.ShouldBe(400);
+        Should.Throw<InvalidRequestException>(() => Read(Body)).StatusCode.ShouldBe(400);
     }
 
     [Fact]
-    public void Read_ABodyThatIsTooDeep_IsRefused()
+    public void Read_BodyExceedsMaxDepth_Throws()
     {
         var deep = $$"""{"deep":{{new string('[', 100)}}{{new string(']', 100)}},"id":1}""";
 
-        Should.Throw<UnusableRequestException>(() => Read(deep));
+        Should.Throw<InvalidRequestException>(() => Read(deep));
         Read(deep, new JsonSerializerOptions(JsonSerializerDefaults.Web) { MaxDepth = 200 }).ShouldBe("1");
     }
 
     [Fact]
-    public void Read_TextThatIsNotUtf8_IsRefused()
+    public void Read_InvalidUtf8_Throws()
     {
         byte[] body = [.. "{\"id\":\""u8, 0xC3, 0x28, .. "\"}"u8];
 
-        Should.Throw<UnusableRequestException>(() => Value().Read(body));
+        Should.Throw<InvalidRequestException>(() => Value().Read(body));
     }
 
     private static string? Read(string body, JsonSerializerOptions? options = null) => Value(options).Read(Encoding.UTF8.GetBytes(body))?.Text;
@@ -110,7 +110,7 @@ public sealed class JsonValueTests
         if (value == "nothing")
             ((int)response.StatusCode).ShouldBe(StatusCodes.Status400BadRequest);
         else
-            app.Locks.Granted.ShouldHaveSingleItem().ShouldBe(LockTemplate.Parse("{v|hash}").Format(value[1..^1]).Value);
+            app.Locks.Acquired.ShouldHaveSingleItem().ShouldBe(LockTemplate.Parse("{v|hash}").Format(value[1..^1]).Value);
     }
 
     private sealed record Message(Customer? User);

@@ -19,14 +19,14 @@ public sealed class MissingValueTests
     [InlineData("""{"email":" "}""")]
     [InlineData("null")]
     [InlineData(null)]
-    public async Task Without_a_value_the_validation_of_the_application_answers(string? json)
+    public async Task Request_without_a_value_proceeds_to_application_validation(string? json)
     {
         await using var app = await StartRegistrationAsync();
 
         using var response = await (json is null ? app.Http.PostAsync("", null) : app.Http.PostJsonAsync("", json));
 
         (response.StatusCode, await response.Content.ReadAsStringAsync()).ShouldBe((HttpStatusCode.UnprocessableEntity, "no lease"));
-        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 
     [Theory]
@@ -34,7 +34,7 @@ public sealed class MissingValueTests
     [InlineData("""{"email":"a\tb"}""", "application/json", 400)]
     [InlineData("""{"email":"a" """, "application/json", 400)]
     [InlineData("""{"email":"a"}""", "text/plain", 415)]
-    public async Task A_value_that_the_handler_might_read_never_goes_on_without_its_lock(string body, string type, int status)
+    public async Task Unreadable_value_is_rejected_even_with_Proceed(string body, string type, int status)
     {
         await using var app = await StartRegistrationAsync();
 
@@ -46,7 +46,7 @@ public sealed class MissingValueTests
     [InlineData("Input.Text", "", "Text=a", "a")]
     [InlineData("Input.Text", "?Input.Text=a", "", "a")]
     [InlineData("Text", "", "Input.Text=a", "a")]
-    public async Task Nor_does_one_that_MVC_finds_under_another_key(string key, string query, string form, string? value)
+    public async Task Value_that_MVC_binds_from_another_key_is_locked(string key, string query, string form, string? value)
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapRazorPages().RequireLock($"{{form:{key}}}", Proceed),
@@ -54,20 +54,20 @@ public sealed class MissingValueTests
 
         using var response = await app.Http.PostAsync($"spelled{query}", new StringContent(form, null, "application/x-www-form-urlencoded"));
 
-        (response.StatusCode, app.Services.GetRequiredService<SeenValue>().Value, app.Locks.Granted.SingleOrDefault())
+        (response.StatusCode, app.Services.GetRequiredService<SeenValue>().Value, app.Locks.Acquired.SingleOrDefault())
             .ShouldBe((HttpStatusCode.OK, value, value));
-        app.Logs.Ours(LogLevel.Warning).Select(warning => warning.Id).ShouldBe(value is null ? [23] : []);
+        app.Logs.FromLibrary(LogLevel.Warning).Select(warning => warning.Id).ShouldBe(value is null ? [23] : []);
     }
 
     [Fact]
-    public async Task The_locks_whose_values_are_there_are_taken()
+    public async Task Templates_with_values_are_locked_if_another_value_is_missing()
     {
         await using var app = await TestApp.StartAsync(app =>
             app.MapPost("/", [Locked("coupon:{coupon}", "cart:{cart}", WhenValueIsMissing = WhenValueIsMissing.Proceed)] (string? coupon, string cart) => { }));
 
         (await app.Http.PostAsync("?cart=1", null)).EnsureSuccessStatusCode();
 
-        app.Locks.Granted.ShouldBe(["cart:1"]);
+        app.Locks.Acquired.ShouldBe(["cart:1"]);
     }
 
     [Fact]
@@ -78,11 +78,11 @@ public sealed class MissingValueTests
         await app.Http.PostAsync("?email=a", null);
         await app.Http.PostAsync("?email=b", null);
 
-        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("had no value for {query:mail|lower}");
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("had no value for {query:mail|lower}");
     }
 
     [Fact]
-    public async Task So_is_a_page_whose_form_has_no_such_field()
+    public async Task Warning_is_logged_if_a_page_form_lacks_the_placeholder_field()
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapRazorPages().RequireLock("{form:Input.Mail|trim}", Proceed),
@@ -90,11 +90,11 @@ public sealed class MissingValueTests
 
         await app.Http.PostAsync("spelled", new FormUrlEncodedContent([new("Input.Text", "a")]));
 
-        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Id.ShouldBe(23);
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Id.ShouldBe(23);
     }
 
     [Fact]
-    public async Task A_person_is_told_the_field_and_no_template()
+    public async Task Browser_error_page_shows_the_field_name_instead_of_the_placeholder()
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/", () => { }).RequireLock("register:{form:Input.Email|trim|upper}"));
         app.Http.DefaultRequestHeaders.Add("Accept", "text/html");

@@ -24,11 +24,11 @@ public sealed class PlaceholderTests
     [InlineData("a:{maybe}", "maybe?maybe=9", "a:9")]
     [InlineData("a:{maybe}", "maybe/8?maybe=9", "a:8")]
     [InlineData("{{a}}", "things/7", "{a}")]
-    public async Task Route_and_query(string template, string path, string name) =>
+    public async Task Placeholder_reads_route_and_query_values(string template, string path, string name) =>
         (await NameAsync(template, app => app.GetAsync(path))).ShouldBe(name);
 
     [Fact]
-    public async Task Header() =>
+    public async Task Header_placeholder_reads_the_request_header() =>
         (await NameAsync("a:{header:Idempotency-Key}", http =>
         {
             http.DefaultRequestHeaders.Add("idempotency-key", "k1");
@@ -52,11 +52,11 @@ public sealed class PlaceholderTests
     [InlineData("sub", "{claim:sub}")]
     [InlineData(ClaimTypes.NameIdentifier, "{claim:sub}")]
     [InlineData(ClaimTypes.NameIdentifier, "{claim:" + ClaimTypes.NameIdentifier + "}")]
-    public async Task Claim(string type, string placeholder) =>
+    public async Task Claim_placeholder_reads_the_user_claim(string type, string placeholder) =>
         (await NameAsync(placeholder, http => http.GetAsync("things/7"), new Claim(type, "me"))).ShouldBe("me");
 
     [Fact]
-    public async Task Claim_that_the_token_has_twice()
+    public async Task Equal_duplicate_claims_are_treated_as_one()
     {
         var claim = new Claim(ClaimTypes.NameIdentifier, "me");
 
@@ -64,7 +64,7 @@ public sealed class PlaceholderTests
     }
 
     [Fact]
-    public async Task Form()
+    public async Task Form_placeholder_reads_URL_encoded_and_multipart_forms()
     {
         await using var app = await TestApp.StartAsync(app =>
             app.MapPost("/", ([FromForm] string name, ILockLease lease) => $"{name} {lease.Name}").DisableAntiforgery().RequireLock("a:{form:name|lower}"));
@@ -76,7 +76,7 @@ public sealed class PlaceholderTests
     }
 
     [Fact]
-    public async Task Body_of_json_that_the_handler_reads_again()
+    public async Task Body_placeholder_leaves_the_JSON_readable_for_model_binding()
     {
         await using var app = await TestApp.StartAsync(app =>
             app.MapPost("/", (Order order, ILockLease lease) => $"{order.User.Email} {lease.Name}").RequireLock("order:{body:user.email|trim|lower}"));
@@ -91,18 +91,18 @@ public sealed class PlaceholderTests
     [InlineData("application/json; charset=utf-8")]
     [InlineData("application/json; charset=\"UTF-8\"")]
     [InlineData("application/merge-patch+json")]
-    public async Task Body_of_any_kind_of_json(string mediaType)
+    public async Task Body_placeholder_accepts_all_JSON_content_types(string mediaType)
     {
         await using var app = await BodyAppAsync();
 
         using var response = await app.Http.PostJsonAsync("", """{"id":"7"}""", mediaType);
 
         (await response.Content.ReadAsStringAsync()).ShouldBe("""{"id":"7"}""");
-        app.Locks.Granted.ShouldBe(["a:7"]);
+        app.Locks.Acquired.ShouldBe(["a:7"]);
     }
 
     [Fact]
-    public async Task Body_without_a_length_and_in_pieces()
+    public async Task Body_placeholder_reads_a_chunked_body()
     {
         await using var app = await BodyAppAsync(onKestrel: true);
         var text = $$"""{"more":"{{new string('x', 50_000)}}","id":"7"}""";
@@ -113,11 +113,11 @@ public sealed class PlaceholderTests
         using var response = await app.Http.SendAsync(request);
 
         (await response.Content.ReadAsStringAsync()).ShouldBe(text);
-        app.Locks.Granted.ShouldBe(["a:7"]);
+        app.Locks.Acquired.ShouldBe(["a:7"]);
     }
 
     [Fact]
-    public async Task Body_that_somebody_has_buffered_before()
+    public async Task Body_placeholder_rewinds_an_already_buffered_body()
     {
         await using var app = await TestApp.StartBareAsync(
             pipeline =>
@@ -139,7 +139,7 @@ public sealed class PlaceholderTests
     }
 
     [Fact]
-    public async Task A_body_that_names_no_lock_is_not_read()
+    public async Task Body_is_not_read_if_no_placeholder_refers_to_it()
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapPost("/", (HttpContext context) => context.Request.Body.CanSeek ? "buffered" : "as it came").RequireLock("a:{query:id}"));

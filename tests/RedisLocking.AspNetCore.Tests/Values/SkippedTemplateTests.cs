@@ -22,7 +22,7 @@ public sealed class SkippedTemplateTests
         await app.Http.PostAsync("1", null).TextAsync();
         await app.Http.PostAsync("2", null).TextAsync();
 
-        var warnings = app.Logs.Ours(LogLevel.Warning).ToList();
+        var warnings = app.Logs.FromLibrary(LogLevel.Warning).ToList();
         warnings.Select(warning => warning.Id).ShouldBe([23, 23]);
         warnings[0].Text.ShouldContain("{claim:uid}");
         warnings[1].Text.ShouldContain("{cookie:cart}");
@@ -39,8 +39,8 @@ public sealed class SkippedTemplateTests
         await app.Http.PostAsync("?id=1", null).TextAsync();
         await app.Http.PostAsync("?id=2&coupon=free", null).TextAsync();
 
-        app.Locks.Granted.Order(StringComparer.Ordinal).ShouldBe(["coupon:free", "order:1", "order:2"]);
-        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+        app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(["coupon:free", "order:1", "order:2"]);
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
         (await app.Http.PostAsync("", null).StatusAsync()).ShouldBe(withoutId);
     }
 
@@ -60,7 +60,7 @@ public sealed class SkippedTemplateTests
 
         (await app.Http.PostAsync("Shop/Register", new FormUrlEncodedContent([new("email", "")])).TextAsync()).ShouldBe("invalid");
 
-        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class SkippedTemplateTests
 
         (await app.Http.PostAsync("wallet", null).StatusAsync()).ShouldBe(302);
 
-        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class SkippedTemplateTests
 
         await app.Http.PostAsync("Shop/Misspelled", null).TextAsync();
 
-        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldStartWith("A request to /Shop/Misspelled had no value for {claim:usb}");
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldStartWith("A request to /Shop/Misspelled had no value for {claim:usb}");
     }
 
     [Theory]
@@ -94,8 +94,8 @@ public sealed class SkippedTemplateTests
 
         await app.Http.PostAsync("Shop/Cart", null).TextAsync();
 
-        app.Locks.Granted.Order(StringComparer.Ordinal).ShouldBe(["basket:ada", "cart:ada"]);
-        app.Locks.Asked.Count.ShouldBe(1);
+        app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(["basket:ada", "cart:ada"]);
+        app.Locks.Attempts.Count.ShouldBe(1);
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class SkippedTemplateTests
     {
         await using var app = await TestApp.StartAcceptingAnyValueAsync(app => app.MapPost("/", [Locked("site:{header:Host|lower}")] () => "ran"));
 
-        app.Logs.Ours(LogLevel.Information).ShouldBeEmpty();
+        app.Logs.FromLibrary(LogLevel.Information).ShouldBeEmpty();
     }
 
     private static Task<TestApp> StartShopAsync(bool acceptsAnyValue) => TestApp.StartBareAsync(

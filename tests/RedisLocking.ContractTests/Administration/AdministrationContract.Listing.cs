@@ -10,15 +10,15 @@ public abstract partial class AdministrationContract<TFixture>
     {
         var names = Enumerable.Range(0, 250).Select(number => $"document:{number}").ToList();
         foreach (var name in names)
-            await Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var reader = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var permit = await Locks.Semaphore("smtp", 7).AcquireAsync(TimeSpan.Zero).WithPatience();
+            await Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var reader = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var permit = await Locks.Semaphore("smtp", 7).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         var found = new HashSet<string>(StringComparer.Ordinal);
         string? cursor = null;
         do
         {
-            var page = await OtherAdministration.ListAsync("document:", cursor, size: 20).WithPatience();
+            var page = await OtherAdministration.ListAsync("document:", cursor, size: 20).WithTestTimeout();
             found.UnionWith(page.Locks.Select(info => info.Name.Value));
             cursor = page.Next;
         }
@@ -33,10 +33,10 @@ public abstract partial class AdministrationContract<TFixture>
     [Fact]
     public async Task Listed_lock_includes_its_type_holders_and_permits()
     {
-        await using var writer = await Locks.WriteLock("catalog", new LeaseOptions { Owner = "ada" }).AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var permit = await Locks.Semaphore("smtp", 7).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var writer = await Locks.WriteLock("catalog", new LeaseOptions { Owner = "ada" }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var permit = await Locks.Semaphore("smtp", 7).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var page = await OtherAdministration.ListAsync().WithPatience();
+        var page = await OtherAdministration.ListAsync().WithTestTimeout();
 
         page.Next.ShouldBeNull();
         page.Locks.Count.ShouldBe(2);
@@ -51,22 +51,22 @@ public abstract partial class AdministrationContract<TFixture>
     [OfferedKinds]
     public async Task ListWaitedForAsync_returns_only_locks_that_have_waiters(HeldAs kind)
     {
-        await using var idle = await Locks.Mutex("document:41").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await Administration.ListWaitedForAsync().WithPatience()).Locks.ShouldBeEmpty();
+        await using var idle = await Locks.Mutex("document:41").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await Administration.ListWaitedForAsync().WithTestTimeout()).Locks.ShouldBeEmpty();
         using var cancellation = new CancellationTokenSource();
         var waiting = OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
 
         IReadOnlyList<LockInfo> found = [];
         await Eventually.BecomesTrueAsync(
-            async () => (found = (await Administration.ListWaitedForAsync().WithPatience()).Locks).Count > 0, "the lock is listed");
+            async () => (found = (await Administration.ListWaitedForAsync().WithTestTimeout()).Locks).Count > 0, "the lock is listed");
 
         var info = found.ShouldHaveSingleItem();
         (info.Name.Value, info.HolderCount, info.Waiters).ShouldBe(("document:42", 1, 1));
-        (await Administration.ListWaitedForAsync("document:42").WithPatience()).Locks.Count.ShouldBe(1);
-        (await Administration.ListWaitedForAsync("order:").WithPatience()).Locks.ShouldBeEmpty();
+        (await Administration.ListWaitedForAsync("document:42").WithTestTimeout()).Locks.Count.ShouldBe(1);
+        (await Administration.ListWaitedForAsync("order:").WithTestTimeout()).Locks.ShouldBeEmpty();
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public abstract partial class AdministrationContract<TFixture>
     {
         const string odd = "a*b[c]?\\";
         foreach (var name in new[] { odd, odd + "d", "aXb[c]?\\", "axbc?", "abcd", "a*bcX\\" })
-            await Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithPatience();
+            await Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         (await NamesAsync(odd)).ShouldBe([odd, odd + "d"], ignoreOrder: true);
         (await NamesAsync("a*")).ShouldBe([odd, odd + "d", "a*bcX\\"], ignoreOrder: true);
@@ -107,17 +107,17 @@ public abstract partial class AdministrationContract<TFixture>
     {
         var staying = Enumerable.Range(0, 60).Select(number => $"stays:{number}").ToList();
         foreach (var name in staying)
-            await Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithPatience();
+            await Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         var found = new List<string>();
         string? cursor = null;
         for (var round = 0; round == 0 || cursor is not null; round++)
         {
-            var page = await Administration.ListAsync(cursor: cursor, size: 10).WithPatience();
+            var page = await Administration.ListAsync(cursor: cursor, size: 10).WithTestTimeout();
             found.AddRange(page.Locks.Select(info => info.Name.Value));
             cursor = page.Next;
-            await (await OtherLocks.Mutex($"goes:{round}").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
-            await OtherLocks.Mutex($"comes:{round}").AcquireAsync(TimeSpan.Zero).WithPatience();
+            await (await OtherLocks.Mutex($"goes:{round}").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
+            await OtherLocks.Mutex($"comes:{round}").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         }
 
         staying.ShouldBeSubsetOf(found);

@@ -15,9 +15,9 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
     [Fact]
     public async Task FindAsync_returns_null_for_a_free_lock()
     {
-        (await Administration.FindAsync("document:42").WithPatience()).ShouldBeNull();
-        await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
-        (await OtherAdministration.FindAsync("document:42").WithPatience()).ShouldBeNull();
+        (await Administration.FindAsync("document:42").WithTestTimeout()).ShouldBeNull();
+        await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
+        (await OtherAdministration.FindAsync("document:42").WithTestTimeout()).ShouldBeNull();
     }
 
     [Theory]
@@ -28,9 +28,9 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
     public async Task FindAsync_reports_the_holder_mode_and_expiration_of_a_held_lock(HeldAs kind, LockType type, LockMode? mode, int? permits)
     {
         var options = new LeaseOptions { Owner = "ada", Ttl = LongTtl };
-        var lease = await Locks.Lock(kind, "document:42", options).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Lock(kind, "document:42", options).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var seen = (await OtherAdministration.FindAsync("document:42").WithPatience()).ShouldNotBeNull();
+        var seen = (await OtherAdministration.FindAsync("document:42").WithTestTimeout()).ShouldNotBeNull();
 
         (seen.Name.Value, seen.Type, seen.HolderCount, seen.Waiters, seen.Permits).ShouldBe(("document:42", type, 1, 0, permits));
         var holder = seen.Holders.ShouldHaveSingleItem();
@@ -39,8 +39,8 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
         holder.Since.ShouldNotBeNull();
         holder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(1), LongTtl);
 
-        var detached = Locks.Attach(await lease.DetachAsync().WithPatience());
-        var seenAgain = (await OtherAdministration.FindAsync("document:42").WithPatience()).ShouldNotBeNull();
+        var detached = Locks.Attach(await lease.DetachAsync().WithTestTimeout());
+        var seenAgain = (await OtherAdministration.FindAsync("document:42").WithTestTimeout()).ShouldNotBeNull();
         (seenAgain.Type, seenAgain.HolderCount, seenAgain.Permits).ShouldBe((type, 1, permits));
         var now = seenAgain.Holders.ShouldHaveSingleItem();
         (now.Owner, now.Machine, now.ProcessId, now.IsDetached, now.Mode).ShouldBe(("ada", null, null, true, mode));
@@ -48,80 +48,80 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
         now.Since.ShouldNotBeNull().ShouldBeGreaterThanOrEqualTo(holder.Since.Value);
         now.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(1), LongTtl);
 
-        await using (await OtherLocks.Attach(await (await detached.HoldAsync().WithPatience()).DetachAsync().WithPatience()).HoldAsync().WithPatience())
-            (await Administration.FindAsync("document:42").WithPatience())!.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(now.LeaseId);
-        (await Administration.FindAsync("document:42").WithPatience()).ShouldBeNull();
+        await using (await OtherLocks.Attach(await (await detached.HoldAsync().WithTestTimeout()).DetachAsync().WithTestTimeout()).HoldAsync().WithTestTimeout())
+            (await Administration.FindAsync("document:42").WithTestTimeout())!.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(now.LeaseId);
+        (await Administration.FindAsync("document:42").WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Holders_are_listed_in_order_of_expiration()
     {
-        await using var hours = await Locks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromHours(5) }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var hours = await Locks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromHours(5) }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await using var minutes = await OtherLocks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) })
-            .AcquireAsync(TimeSpan.Zero).WithPatience();
-        var day = await (await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromHours(24)).WithPatience();
+            .AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var day = await (await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(TimeSpan.FromHours(24)).WithTestTimeout();
 
-        var seen = (await Administration.FindAsync("catalog").WithPatience()).ShouldNotBeNull();
+        var seen = (await Administration.FindAsync("catalog").WithTestTimeout()).ShouldNotBeNull();
 
         seen.HolderCount.ShouldBe(3);
         seen.Holders.Select(holder => holder.LeaseId).Take(2).ShouldBe([minutes.LeaseId, hours.LeaseId]);
         seen.Holders[2].IsDetached.ShouldBeTrue();
-        (await Locks.Attach(day).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await Locks.Attach(day).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
     public async Task At_most_100_holders_are_listed_but_all_are_counted()
     {
         for (var holder = 0; holder < 103; holder++)
-            await Locks.Semaphore("smtp", 200).AcquireAsync(TimeSpan.Zero).WithPatience();
+            await Locks.Semaphore("smtp", 200).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var seen = (await OtherAdministration.FindAsync("smtp").WithPatience()).ShouldNotBeNull();
+        var seen = (await OtherAdministration.FindAsync("smtp").WithTestTimeout()).ShouldNotBeNull();
 
         (seen.HolderCount, seen.Holders.Count, seen.Permits).ShouldBe((103, ILockAdministration.MaxHolders, 200));
-        var forced = (await Administration.ForceReleaseAsync("smtp").WithPatience()).ShouldNotBeNull();
+        var forced = (await Administration.ForceReleaseAsync("smtp").WithTestTimeout()).ShouldNotBeNull();
         forced.Holders.Count.ShouldBe(ILockAdministration.MaxHolders);
-        (await Administration.FindAsync("smtp").WithPatience()).ShouldBeNull();
+        (await Administration.FindAsync("smtp").WithTestTimeout()).ShouldBeNull();
     }
 
     [Theory]
     [OfferedKinds]
     public async Task FindAsync_counts_and_lists_the_waiters(HeldAs kind)
     {
-        await using var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var waiting = OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
 
         LockInfo? seen = null;
         await Eventually.BecomesTrueAsync(
-            async () => (seen = await Administration.FindAsync("document:42").WithPatience()) is { HolderCount: 1, Waiters: 1 }, "one waits");
+            async () => (seen = await Administration.FindAsync("document:42").WithTestTimeout()) is { HolderCount: 1, Waiters: 1 }, "one waits");
         var waiter = seen!.Queue.ShouldHaveSingleItem();
         (waiter.Owner, waiter.Machine, waiter.ProcessId).ShouldBe((null, Environment.MachineName, Environment.ProcessId));
         waiter.Mode.ShouldBe(kind is HeldAs.Reader or HeldAs.Writer ? LockMode.Write : null);
 
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
     }
 
     [Theory]
     [MemberData(nameof(UnusualStrings.Names), MemberType = typeof(UnusualStrings))]
     public async Task Name_with_special_characters_is_found_listed_detached_and_force_released_unchanged(string name)
     {
-        var handle = await (await Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
+        var handle = await (await Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
         OtherLocks.Attach(handle).Name.ShouldBe(new LockName(name));
 
-        (await Administration.FindAsync(name).WithPatience()).ShouldNotBeNull().Name.ShouldBe(new LockName(name));
+        (await Administration.FindAsync(name).WithTestTimeout()).ShouldNotBeNull().Name.ShouldBe(new LockName(name));
         (await NamesAsync("")).ShouldBe([name]);
         (await NamesAsync(name)).ShouldBe([name]);
-        (await Administration.ForceReleaseAsync(name).WithPatience()).ShouldNotBeNull().Name.ShouldBe(new LockName(name));
+        (await Administration.ForceReleaseAsync(name).WithTestTimeout()).ShouldNotBeNull().Name.ShouldBe(new LockName(name));
         (await NamesAsync("")).ShouldBeEmpty();
-        (await OtherLocks.Attach(handle).CheckAsync().WithPatience()).ShouldBeNull();
+        (await OtherLocks.Attach(handle).CheckAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Administration_rejects_null_arguments_and_canceled_tokens()
     {
         var cancelled = new CancellationToken(canceled: true);
-        await using var lease = await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         (await Should.ThrowAsync<ArgumentNullException>(async () => await Administration.FindAsync(null!))).ParamName.ShouldBe("name");
         (await Should.ThrowAsync<ArgumentNullException>(async () => await Administration.ForceReleaseAsync(null!))).ParamName.ShouldBe("name");

@@ -118,6 +118,6 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
         await a.DisposeAsync();
         await b.DisposeAsync();
 
-        (await tasks.WithPatience()).ShouldAllBe(ran => ran);
+        (await tasks.WithTestTimeout()).ShouldAllBe(ran => ran);
     }
 }

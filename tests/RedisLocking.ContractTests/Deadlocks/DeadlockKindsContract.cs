@@ -56,7 +56,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         await PassUntilAsync(async () => await Administration.FindAsync("catalog") is { Waiters: 1 }, "the writer waits");
 
         (await VictimsAsync(FinishAsync(reading, Locks.Mutex("a")), FinishAsync(other, OtherLocks.ReadLock("catalog")))).ShouldHaveSingleItem();
-        (await writer.WithPatience()).ShouldBeTrue();
+        (await writer.WithTestTimeout()).ShouldBeTrue();
     }
 
     [TimedFact]
@@ -84,7 +84,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         await PassDetectionIntervalsAsync();
         await first.DisposeAsync();
 
-        await using var granted = (await third.WithPatience()).ShouldNotBeNull();
+        await using var granted = (await third.WithTestTimeout()).ShouldNotBeNull();
     }
 
     [TimedFact]
@@ -108,7 +108,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         await PassDetectionIntervalsAsync();
         await other.DisposeAsync();
 
-        await using var writer = (await upgrade.WithPatience()).ShouldNotBeNull();
+        await using var writer = (await upgrade.WithTestTimeout()).ShouldNotBeNull();
     }
 
     [TimedFact]

@@ -27,9 +27,9 @@ public sealed class VictimTimeTests
         await Eventually.BecomesTrueAsync(() => log.Count("holds 'a' and waits for 'b'. The wait for lock 'a' will be aborted in") == 1, "the cycle is logged");
         time.Advance(TimeSpan.FromMilliseconds(dueMilliseconds - 1000));
 
-        (await Should.ThrowAsync<LockDeadlockException>(younger.WithPatience())).Cycle[0].Waited.ShouldBe(TimeSpan.FromMilliseconds(dueMilliseconds));
+        (await Should.ThrowAsync<LockDeadlockException>(younger.WithTestTimeout())).Cycle[0].Waited.ShouldBe(TimeSpan.FromMilliseconds(dueMilliseconds));
         await second.DisposeAsync();
-        await using var granted = await older.WithPatience();
+        await using var granted = await older.WithTestTimeout();
         time.ArmedTimers.ShouldBe(0);
     }
 }

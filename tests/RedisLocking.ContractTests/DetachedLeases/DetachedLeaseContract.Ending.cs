@@ -11,17 +11,17 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [OfferedKinds]
     public async Task Detached_lease_that_is_not_renewed_expires_and_admits_a_waiter(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var detached = Locks.Attach(await lease.DetachAsync(ShortTtl).WithPatience());
+        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var detached = Locks.Attach(await lease.DetachAsync(ShortTtl).WithTestTimeout());
         var waiting = OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(LongWait).AsTask();
 
         await Provider.PassAsync(ShortTtl);
 
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(detached.FencingToken);
         await ShouldBeInvalidAsync(detached);
         next.ThrowIfLost();
-        (await Locks.ConflictingLock(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.ConflictingLock(kind, "document:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [TimedTheory]
@@ -30,59 +30,59 @@ public abstract partial class DetachedLeaseContract<TFixture>
     public async Task Renewing_a_detached_lease_resets_its_TTL(HeldAs kind)
     {
         var ttl = TimeSpan.FromSeconds(6);
-        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var detached = OtherLocks.Attach(await lease.DetachAsync(ttl).WithPatience());
+        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var detached = OtherLocks.Attach(await lease.DetachAsync(ttl).WithTestTimeout());
 
         for (var beat = 0; beat < 3; beat++)
         {
             await Provider.PassAsync(0.5 * ttl);
-            (await detached.RenewAsync().WithPatience()).ShouldBeTrue();
+            (await detached.RenewAsync().WithTestTimeout()).ShouldBeTrue();
         }
 
-        (await detached.CheckAsync().WithPatience()).ShouldNotBeNull().ShouldBeGreaterThan(0.25 * ttl);
-        (await Locks.ConflictingLock(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await detached.CheckAsync().WithTestTimeout()).ShouldNotBeNull().ShouldBeGreaterThan(0.25 * ttl);
+        (await Locks.ConflictingLock(kind, "document:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [TimedTheory]
     [OfferedKinds]
     public async Task Checking_a_detached_lease_does_not_renew_it(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var detached = Locks.Attach(await lease.DetachAsync(ShortTtl).WithPatience());
+        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var detached = Locks.Attach(await lease.DetachAsync(ShortTtl).WithTestTimeout());
 
         await Provider.PassAsync(0.6 * ShortTtl);
-        await detached.CheckAsync().WithPatience();
+        await detached.CheckAsync().WithTestTimeout();
         await Provider.PassAsync(0.6 * ShortTtl);
 
-        (await detached.CheckAsync().WithPatience()).ShouldBeNull();
+        (await detached.CheckAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Theory]
     [OfferedKinds]
     public async Task Releasing_a_detached_lease_admits_a_waiter(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(LongWait).AsTask();
-        var detached = Locks.Attach(await lease.DetachAsync(LongTtl).WithPatience());
+        var detached = Locks.Attach(await lease.DetachAsync(LongTtl).WithTestTimeout());
         waiting.IsCompleted.ShouldBeFalse();
 
-        (await detached.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(detached.FencingToken);
     }
 
     [Fact]
     public async Task Detached_lease_calls_with_a_canceled_token_have_no_effect()
     {
-        var detached = Locks.Attach(await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience());
+        var detached = Locks.Attach(await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout());
         var cancelled = new CancellationToken(canceled: true);
 
-        await Should.ThrowAsync<OperationCanceledException>(() => detached.CheckAsync(cancelled).WithPatience());
-        await Should.ThrowAsync<OperationCanceledException>(() => detached.RenewAsync(cancelled).WithPatience());
-        await Should.ThrowAsync<OperationCanceledException>(() => detached.ReleaseAsync(cancelled).WithPatience());
-        await Should.ThrowAsync<OperationCanceledException>(() => detached.HoldAsync(cancelled).WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => detached.CheckAsync(cancelled).WithTestTimeout());
+        await Should.ThrowAsync<OperationCanceledException>(() => detached.RenewAsync(cancelled).WithTestTimeout());
+        await Should.ThrowAsync<OperationCanceledException>(() => detached.ReleaseAsync(cancelled).WithTestTimeout());
+        await Should.ThrowAsync<OperationCanceledException>(() => detached.HoldAsync(cancelled).WithTestTimeout());
 
-        (await detached.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 }

@@ -8,7 +8,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [Fact]
     public async Task Invalid_or_truncated_handle_is_rejected_without_appearing_in_the_message()
     {
-        var handle = await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
+        var handle = await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
 
         Should.Throw<ArgumentNullException>(() => Locks.Attach(null!)).ParamName.ShouldBe("handle");
         string[] invalidHandles =
@@ -23,36 +23,36 @@ public abstract partial class DetachedLeaseContract<TFixture>
             exception.Message.ShouldNotContain(handle.Value[..8]);
         }
 
-        (await Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Theory]
     [OfferedKinds]
     public async Task Forged_handle_matches_no_lease(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "document:42", new LeaseOptions { Owner = "ada" }).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var handle = await lease.DetachAsync(LongTtl).WithPatience();
+        var lease = await Locks.Lock(kind, "document:42", new LeaseOptions { Owner = "ada" }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await lease.DetachAsync(LongTtl).WithTestTimeout();
 
         await ShouldBeInvalidAsync(OtherLocks.Attach(HandleForger.OtherSecret(handle)));
         await ShouldBeInvalidAsync(OtherLocks.Attach(HandleForger.OtherText(handle, "ada", "eve")));
 
-        (await Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Theory]
     [OfferedKinds]
     public async Task A_handle_of_one_lock_never_acts_on_another(HeldAs kind)
     {
-        var handle = await (await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
-        var other = await (await Locks.Lock(kind, "document:43").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
+        var handle = await (await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
+        var other = await (await Locks.Lock(kind, "document:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
 
         var forged = Locks.Attach(HandleForger.OtherText(handle, "document:42", "document:43"));
         forged.Name.ShouldBe(new LockName("document:43"));
         await ShouldBeInvalidAsync(forged);
 
-        (await Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
-        (await OtherLocks.ConflictingLock(kind, "document:43").TryAcquireAsync().WithPatience()).ShouldBeNull();
-        (await Locks.Attach(other).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await OtherLocks.ConflictingLock(kind, "document:43").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        (await Locks.Attach(other).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Theory]
@@ -61,33 +61,33 @@ public abstract partial class DetachedLeaseContract<TFixture>
     {
         await using var otherStore = CreateIsolatedProvider();
         await otherStore.ConnectAsync();
-        var foreign = await (await otherStore.Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
-        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var foreign = await (await otherStore.Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
+        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await ShouldBeInvalidAsync(Locks.Attach(foreign));
 
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        (await otherStore.Locks.Attach(foreign).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await otherStore.Locks.Attach(foreign).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Theory]
     [OfferedKinds]
     public async Task Successive_leases_of_a_lock_have_different_handles(HeldAs kind)
     {
-        var first = await (await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
-        (await Locks.Attach(first).ReleaseAsync().WithPatience()).ShouldBeTrue();
-        var second = await (await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
+        var first = await (await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
+        (await Locks.Attach(first).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        var second = await (await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
 
         HandleForger.Secret(second).ShouldNotBe(HandleForger.Secret(first));
         Locks.Attach(second).FencingToken.ShouldBeGreaterThan(Locks.Attach(first).FencingToken);
         await ShouldBeInvalidAsync(Locks.Attach(first));
-        (await Locks.Attach(second).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await Locks.Attach(second).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
     public async Task Attach_throws_after_the_provider_is_disposed()
     {
-        var handle = await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(LongTtl).WithPatience();
+        var handle = await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
         await Provider.DisposeLocksAsync();
 
         Should.Throw<ObjectDisposedException>(() => Locks.Attach(handle));

@@ -11,22 +11,22 @@ public abstract partial class DetachedLeaseContract<TFixture>
     {
         // Long enough to tolerate a renewal that an overloaded machine delays for seconds.
         var ttl = TimeSpan.FromSeconds(5);
-        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var handle = await lease.DetachAsync(ttl).WithPatience();
+        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await lease.DetachAsync(ttl).WithTestTimeout();
         var detached = OtherLocks.Attach(handle);
 
-        var held = await detached.HoldAsync().WithPatience();
+        var held = await detached.HoldAsync().WithTestTimeout();
         await Provider.PassAsync(1.3 * ttl);
 
         held.ThrowIfLost();
         (held.Name, held.FencingToken).ShouldBe((detached.Name, detached.FencingToken));
-        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => held.DetachAsync(LongTtl).WithPatience())).ParamName.ShouldBe("ttl");
-        (await held.DetachAsync().WithPatience()).ShouldBe(handle);
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => held.DetachAsync(LongTtl).WithTestTimeout())).ParamName.ShouldBe("ttl");
+        (await held.DetachAsync().WithTestTimeout()).ShouldBe(handle);
         Should.Throw<LockLostException>(held.ThrowIfLost).Message.ShouldContain("detached");
-        (await held.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await held.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await held.DisposeAsync();
 
-        await using var again = await Locks.Attach(handle).HoldAsync().WithPatience();
+        await using var again = await Locks.Attach(handle).HoldAsync().WithTestTimeout();
         again.LeaseId.ShouldBe(held.LeaseId);
         again.FencingToken.ShouldBe(held.FencingToken);
         again.LeaseId.ShouldNotBe(lease.LeaseId);
@@ -36,32 +36,32 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [OfferedKinds]
     public async Task Releasing_a_held_detached_lease_invalidates_its_handle(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var detached = OtherLocks.Attach(await lease.DetachAsync(LongTtl).WithPatience());
-        var held = await detached.HoldAsync().WithPatience();
+        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var detached = OtherLocks.Attach(await lease.DetachAsync(LongTtl).WithTestTimeout());
+        var held = await detached.HoldAsync().WithTestTimeout();
 
-        (await held.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await held.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         await ShouldBeInvalidAsync(detached);
-        await using var next = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [Theory]
     [OfferedKinds]
     public async Task First_holder_to_release_a_detached_lease_releases_it_for_all_holders(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var handle = await lease.DetachAsync(TimeSpan.FromSeconds(3)).WithPatience();
-        var first = await Locks.Attach(handle).HoldAsync().WithPatience();
-        var second = await OtherLocks.Attach(handle).HoldAsync().WithPatience();
-        var third = await Locks.Attach(handle).HoldAsync().WithPatience();
-        (await third.DetachAsync().WithPatience()).ShouldBe(handle);
+        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await lease.DetachAsync(TimeSpan.FromSeconds(3)).WithTestTimeout();
+        var first = await Locks.Attach(handle).HoldAsync().WithTestTimeout();
+        var second = await OtherLocks.Attach(handle).HoldAsync().WithTestTimeout();
+        var third = await Locks.Attach(handle).HoldAsync().WithTestTimeout();
+        (await third.DetachAsync().WithTestTimeout()).ShouldBe(handle);
 
-        (await first.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await first.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await second.Lost.CancelledAsync();
+        await second.Lost.WaitForCancellationAsync();
         Should.Throw<LockLostException>(second.ThrowIfLost);
-        (await second.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        (await second.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         first.Lost.IsCancellationRequested.ShouldBeFalse();
         await ShouldBeInvalidAsync(Locks.Attach(handle));
     }
@@ -70,28 +70,28 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [OfferedKinds]
     public async Task Releasing_a_handle_signals_Lost_to_the_holder_of_its_lease(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var handle = await lease.DetachAsync(TimeSpan.FromSeconds(3)).WithPatience();
-        var held = await OtherLocks.Attach(handle).HoldAsync().WithPatience();
+        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await lease.DetachAsync(TimeSpan.FromSeconds(3)).WithTestTimeout();
+        var held = await OtherLocks.Attach(handle).HoldAsync().WithTestTimeout();
 
-        (await Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await held.Lost.CancelledAsync();
-        (await held.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        await held.Lost.WaitForCancellationAsync();
+        (await held.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
     }
 
     [Theory]
     [OfferedKinds]
     public async Task Handle_can_be_used_concurrently_by_many_callers(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var handle = await lease.DetachAsync(LongTtl).WithPatience();
+        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await lease.DetachAsync(LongTtl).WithTestTimeout();
 
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(caller => Task.Run(() => UseAsync(caller % 2 == 0 ? Locks : OtherLocks)))).WithPatience();
-        var released = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => Task.Run(() => Locks.Attach(handle).ReleaseAsync().AsTask()))).WithPatience();
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(caller => Task.Run(() => UseAsync(caller % 2 == 0 ? Locks : OtherLocks)))).WithTestTimeout();
+        var released = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => Task.Run(() => Locks.Attach(handle).ReleaseAsync().AsTask()))).WithTestTimeout();
 
         released.Count(ours => ours).ShouldBe(1);
-        await using var next = await OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         async Task UseAsync(ILockProvider locks)
         {
@@ -109,9 +109,9 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [InlineData(HeldAs.Writer)]
     public async Task Held_detached_reader_or_writer_cannot_be_upgraded_or_downgraded(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await using var held = await Locks.Attach(await lease.DetachAsync(LongTtl).WithPatience()).HoldAsync().WithPatience();
+        await using var held = await Locks.Attach(await lease.DetachAsync(LongTtl).WithTestTimeout()).HoldAsync().WithTestTimeout();
 
         held.ShouldNotBeAssignableTo<IReadWriteLease>();
     }

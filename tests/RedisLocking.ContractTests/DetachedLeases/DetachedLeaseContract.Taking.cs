@@ -14,7 +14,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
         for (var round = 0; round < 3; round++)
         {
             var handle = await Locks.Lock(kind, "document:42", new LeaseOptions { Ttl = LongTtl, Owner = "job-7" })
-                .TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
+                .TryAcquireDetachedAsync(TimeSpan.Zero).WithTestTimeout();
             var detached = OtherLocks.Attach(handle.ShouldNotBeNull());
 
             detached.Name.ShouldBe(new LockName("document:42"));
@@ -24,16 +24,16 @@ public abstract partial class DetachedLeaseContract<TFixture>
             last = detached.FencingToken;
             foreach (var locks in new[] { Locks, OtherLocks })
             {
-                (await locks.ConflictingLock(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
-                (await locks.ConflictingLock(kind, "document:42").TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience()).ShouldBeNull();
+                (await locks.ConflictingLock(kind, "document:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+                (await locks.ConflictingLock(kind, "document:42").TryAcquireDetachedAsync(TimeSpan.Zero).WithTestTimeout()).ShouldBeNull();
             }
 
-            (await Locks.Attach(handle).RenewAsync().WithPatience()).ShouldBeTrue();
-            (await detached.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await Locks.Attach(handle).RenewAsync().WithTestTimeout()).ShouldBeTrue();
+            (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
             await ShouldBeInvalidAsync(detached);
         }
 
-        await using var next = await OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(last);
     }
 
@@ -43,15 +43,15 @@ public abstract partial class DetachedLeaseContract<TFixture>
     {
         foreach (var locks in new[] { Locks, OtherLocks })
         {
-            var holder = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+            var holder = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
             var waiting = locks.Lock(kind, "document:42").TryAcquireDetachedAsync(Timeout.InfiniteTimeSpan).AsTask();
             waiting.IsCompleted.ShouldBeFalse();
 
-            (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-            var detached = Locks.Attach((await waiting.WithPatience()).ShouldNotBeNull());
+            var detached = Locks.Attach((await waiting.WithTestTimeout()).ShouldNotBeNull());
             detached.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
-            (await detached.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         }
     }
 
@@ -59,15 +59,15 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [OfferedKinds]
     public async Task Canceled_detached_acquire_does_not_block_other_callers(HeldAs kind)
     {
-        var holder = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var waiting = OtherLocks.Lock(kind, "document:42").TryAcquireDetachedAsync(Timeout.InfiniteTimeSpan, cancellation.Token).AsTask();
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
 
         await holder.DisposeAsync();
 
-        await using var next = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.FromSeconds(30)).WithPatience();
+        await using var next = await Locks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.FromSeconds(30)).WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
     }
 

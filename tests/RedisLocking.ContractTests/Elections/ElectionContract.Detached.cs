@@ -7,47 +7,47 @@ public abstract partial class ElectionContract<TFixture>
     [Fact]
     public async Task Any_provider_can_proclaim_through_the_handle_of_a_leadership()
     {
-        var handle = await (await Locks.Election("billing").CampaignAsync("starting").WithPatience()).DetachAsync(TimeSpan.FromSeconds(20)).WithPatience();
-        var before = await Locks.Election("billing").GetLeaderAsync().WithPatience();
+        var handle = await (await Locks.Election("billing").CampaignAsync("starting").WithTestTimeout()).DetachAsync(TimeSpan.FromSeconds(20)).WithTestTimeout();
+        var before = await Locks.Election("billing").GetLeaderAsync().WithTestTimeout();
 
-        (await Leadership(OtherLocks, handle).ProclaimAsync("ready").WithPatience()).ShouldBeTrue();
-        (await Leadership(Locks, handle).ProclaimAsync("busy").WithPatience()).ShouldBeTrue();
+        (await Leadership(OtherLocks, handle).ProclaimAsync("ready").WithTestTimeout()).ShouldBeTrue();
+        (await Leadership(Locks, handle).ProclaimAsync("busy").WithTestTimeout()).ShouldBeTrue();
 
-        (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBe(before! with { Value = "busy" });
-        (await Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
-        (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
+        (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBe(before! with { Value = "busy" });
+        (await Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Detached_leadership_enforces_the_same_value_limits_as_a_leader()
     {
-        var handle = await (await Locks.Election("billing").CampaignAsync("a").WithPatience()).DetachAsync(TimeSpan.FromSeconds(20)).WithPatience();
+        var handle = await (await Locks.Election("billing").CampaignAsync("a").WithTestTimeout()).DetachAsync(TimeSpan.FromSeconds(20)).WithTestTimeout();
         var leadership = Leadership(OtherLocks, handle);
 
-        (await Should.ThrowAsync<ArgumentException>(() => leadership.ProclaimAsync(MaxLengthValue + "x").WithPatience()))
+        (await Should.ThrowAsync<ArgumentException>(() => leadership.ProclaimAsync(MaxLengthValue + "x").WithTestTimeout()))
             .Message.ShouldContain("65,536 bytes of UTF-8; this one has 65537");
-        (await Should.ThrowAsync<ArgumentNullException>(() => leadership.ProclaimAsync(null!).WithPatience())).ParamName.ShouldBe("value");
-        (await leadership.ProclaimAsync(MaxLengthValue).WithPatience()).ShouldBeTrue();
-        (await Locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe(MaxLengthValue);
+        (await Should.ThrowAsync<ArgumentNullException>(() => leadership.ProclaimAsync(null!).WithTestTimeout())).ParamName.ShouldBe("value");
+        (await leadership.ProclaimAsync(MaxLengthValue).WithTestTimeout()).ShouldBeTrue();
+        (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe(MaxLengthValue);
     }
 
     [Fact]
     public async Task Proclaiming_through_the_handle_of_a_released_leadership_returns_false()
     {
-        var handle = await (await Locks.Election("billing").CampaignAsync("first").WithPatience()).DetachAsync(TimeSpan.FromSeconds(20)).WithPatience();
-        (await Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        var handle = await (await Locks.Election("billing").CampaignAsync("first").WithTestTimeout()).DetachAsync(TimeSpan.FromSeconds(20)).WithTestTimeout();
+        (await Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        (await Leadership(OtherLocks, handle).ProclaimAsync("still here").WithPatience()).ShouldBeFalse();
-        (await Locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
-        await using var successor = await Locks.Election("billing").CampaignAsync("second").WithPatience();
-        (await Leadership(OtherLocks, handle).ProclaimAsync("still here").WithPatience()).ShouldBeFalse();
-        (await Locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("second");
+        (await Leadership(OtherLocks, handle).ProclaimAsync("still here").WithTestTimeout()).ShouldBeFalse();
+        (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
+        await using var successor = await Locks.Election("billing").CampaignAsync("second").WithTestTimeout();
+        (await Leadership(OtherLocks, handle).ProclaimAsync("still here").WithTestTimeout()).ShouldBeFalse();
+        (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("second");
     }
 
     [Fact]
     public async Task Handle_of_a_mutex_does_not_attach_as_a_leadership()
     {
-        var handle = await (await Locks.Mutex("report").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromSeconds(20)).WithPatience();
+        var handle = await (await Locks.Mutex("report").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(TimeSpan.FromSeconds(20)).WithTestTimeout();
 
         OtherLocks.Attach(handle).ShouldNotBeAssignableTo<IDetachedLeadership>();
     }

@@ -7,74 +7,74 @@ public abstract partial class ElectionContract<TFixture>
     [Fact]
     public async Task Leader_whose_lock_is_force_released_loses_the_leadership_and_cannot_proclaim()
     {
-        await using var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithPatience();
+        await using var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
 
-        var forced = (await OtherAdministration.ForceReleaseAsync("billing").WithPatience()).ShouldNotBeNull();
+        var forced = (await OtherAdministration.ForceReleaseAsync("billing").WithTestTimeout()).ShouldNotBeNull();
 
-        (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
-        await leadership.Lost.CancelledAsync();
-        await Should.ThrowAsync<LockLostException>(() => leadership.ProclaimAsync("still here").AsTask().WithPatience());
-        (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
+        (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
+        await leadership.Lost.WaitForCancellationAsync();
+        await Should.ThrowAsync<LockLostException>(() => leadership.ProclaimAsync("still here").AsTask().WithTestTimeout());
+        (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
         forced.FencingToken.ShouldBeGreaterThan(leadership.FencingToken);
-        (await leadership.ResignAsync().WithPatience()).ShouldBeFalse();
+        (await leadership.ResignAsync().WithTestTimeout()).ShouldBeFalse();
     }
 
     [Fact]
     public async Task Forced_release_of_the_leadership_lets_the_next_candidate_lead()
     {
-        await using var first = await Locks.Election("billing").CampaignAsync("first").WithPatience();
+        await using var first = await Locks.Election("billing").CampaignAsync("first").WithTestTimeout();
         var second = OtherLocks.Election("billing").CampaignAsync("second").AsTask();
         await WaitersAsync(1);
 
-        (await Administration.ForceReleaseAsync("billing").WithPatience()).ShouldNotBeNull();
-        await using var successor = await second.WithPatience();
+        (await Administration.ForceReleaseAsync("billing").WithTestTimeout()).ShouldNotBeNull();
+        await using var successor = await second.WithTestTimeout();
 
-        await first.Lost.CancelledAsync();
-        (await Locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("second");
+        await first.Lost.WaitForCancellationAsync();
+        (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("second");
     }
 
     [TimedFact]
     public async Task Leadership_is_lost_when_MaxHold_elapses()
     {
         await using var leadership = await Locks.Election("billing", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) })
-            .CampaignAsync("server-1").WithPatience();
+            .CampaignAsync("server-1").WithTestTimeout();
 
         await Provider.PassAsync(TimeSpan.FromSeconds(2.2));
 
-        await leadership.Lost.CancelledAsync();
-        (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
-        await Should.ThrowAsync<LockLostException>(() => leadership.ProclaimAsync("still here").AsTask().WithPatience());
+        await leadership.Lost.WaitForCancellationAsync();
+        (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
+        await Should.ThrowAsync<LockLostException>(() => leadership.ProclaimAsync("still here").AsTask().WithTestTimeout());
     }
 
     [Fact]
     public async Task Detached_leadership_keeps_its_value_with_a_greater_token_until_it_is_released()
     {
-        var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithPatience();
-        var handle = await leadership.DetachAsync(TimeSpan.FromSeconds(20)).WithPatience();
+        var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
+        var handle = await leadership.DetachAsync(TimeSpan.FromSeconds(20)).WithTestTimeout();
 
         var detached = OtherLocks.Attach(handle);
-        var leader = (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience()).ShouldNotBeNull();
+        var leader = (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull();
         (leader.Value, leader.FencingToken).ShouldBe(("server-1", detached.FencingToken));
         leader.FencingToken.ShouldBeGreaterThan(leadership.FencingToken);
-        (await detached.RenewAsync().WithPatience()).ShouldBeTrue();
-        await (await detached.HoldAsync().WithPatience()).DetachAsync().WithPatience();
-        (await Locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBe(leader);
+        (await detached.RenewAsync().WithTestTimeout()).ShouldBeTrue();
+        await (await detached.HoldAsync().WithTestTimeout()).DetachAsync().WithTestTimeout();
+        (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBe(leader);
 
-        (await detached.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        (await Locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
+        (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [TimedFact]
     public async Task Detached_leadership_that_is_not_renewed_expires()
     {
-        var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithPatience();
-        await leadership.DetachAsync(TimeSpan.FromSeconds(3)).WithPatience();
+        var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
+        await leadership.DetachAsync(TimeSpan.FromSeconds(3)).WithTestTimeout();
         await using var observer = new Observer(OtherLocks.Election("billing"));
         await observer.UntilObservedAsync("server-1");
 
         await Provider.PassAsync(TimeSpan.FromSeconds(3.1));
 
-        (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
+        (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
         await observer.UntilObservedAsync(null);
     }
 }

@@ -10,7 +10,7 @@ public abstract partial class ElectionContract<TFixture>
         await using var early = new Observer(OtherLocks.Election("billing"));
         await early.UntilObservedAsync(null);
 
-        await using var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithPatience();
+        await using var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
         await using var late = new Observer(OtherLocks.Election("billing"));
         await late.UntilObservedAsync("server-1");
         await early.UntilObservedAsync("server-1");
@@ -27,13 +27,13 @@ public abstract partial class ElectionContract<TFixture>
         await mine.UntilObservedAsync(null);
         await theirs.UntilObservedAsync(null);
 
-        var first = await Locks.Election("billing").CampaignAsync("a").WithPatience();
+        var first = await Locks.Election("billing").CampaignAsync("a").WithTestTimeout();
         await AllReceiveAsync("a");
-        await first.ProclaimAsync("a2").AsTask().WithPatience();
+        await first.ProclaimAsync("a2").AsTask().WithTestTimeout();
         await AllReceiveAsync("a2");
-        await first.ResignAsync().WithPatience();
+        await first.ResignAsync().WithTestTimeout();
         await AllReceiveAsync(null);
-        await using var second = await OtherLocks.Election("billing").CampaignAsync("b").WithPatience();
+        await using var second = await OtherLocks.Election("billing").CampaignAsync("b").WithTestTimeout();
         await AllReceiveAsync("b");
 
         mine.Values.ShouldBe("- a a2 - b");
@@ -56,19 +56,19 @@ public abstract partial class ElectionContract<TFixture>
         // Change the state as fast as possible, so that some states are replaced before they can be reported.
         for (var round = 0; round < 40; round++)
         {
-            var leadership = await Locks.Election("billing").CampaignAsync($"{round}.0").WithPatience();
+            var leadership = await Locks.Election("billing").CampaignAsync($"{round}.0").WithTestTimeout();
             actual.Add($"{round}.0");
             for (var change = 1; change <= 3; change++)
             {
                 actual.Add($"{round}.{change}");
-                await leadership.ProclaimAsync($"{round}.{change}").AsTask().WithPatience();
+                await leadership.ProclaimAsync($"{round}.{change}").AsTask().WithTestTimeout();
             }
 
-            await leadership.ResignAsync().WithPatience();
+            await leadership.ResignAsync().WithTestTimeout();
             actual.Add("-");
         }
 
-        await using var last = await Locks.Election("billing").CampaignAsync("last").WithPatience();
+        await using var last = await Locks.Election("billing").CampaignAsync("last").WithTestTimeout();
         actual.Add("last");
         await observer.UntilObservedAsync("last");
 
@@ -83,10 +83,10 @@ public abstract partial class ElectionContract<TFixture>
     public async Task Observer_is_notified_when_the_leadership_is_force_released()
     {
         await using var observer = new Observer(OtherLocks.Election("billing"));
-        await using var leadership = await Locks.Election("billing").CampaignAsync("a").WithPatience();
+        await using var leadership = await Locks.Election("billing").CampaignAsync("a").WithTestTimeout();
         await observer.UntilObservedAsync("a");
 
-        await Administration.ForceReleaseAsync("billing").WithPatience();
+        await Administration.ForceReleaseAsync("billing").WithTestTimeout();
         await observer.UntilObservedAsync(null);
     }
 
@@ -97,7 +97,7 @@ public abstract partial class ElectionContract<TFixture>
         await observer.UntilObservedAsync(null);
         await observer.DisposeAsync();
 
-        await using var leadership = await Locks.Election("billing").CampaignAsync("a").WithPatience();
+        await using var leadership = await Locks.Election("billing").CampaignAsync("a").WithTestTimeout();
 
         observer.Values.ShouldBe("-");
     }
@@ -110,7 +110,7 @@ public abstract partial class ElectionContract<TFixture>
 
         await Provider.DisposeLocksAsync();
 
-        var ended = await Should.ThrowAsync<Exception>(() => observer.Completion.WithPatience());
+        var ended = await Should.ThrowAsync<Exception>(() => observer.Completion.WithTestTimeout());
         ended.ShouldBeAssignableTo<LockUnavailableException>().ShouldNotBeNull().Message.ShouldContain("while election 'billing' was observed");
     }
 

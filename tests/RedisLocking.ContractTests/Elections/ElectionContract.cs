@@ -10,18 +10,18 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     [Fact]
     public async Task Election_has_no_leader_before_the_first_campaign()
     {
-        (await Locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
-        (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
+        (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
+        (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Only_candidate_becomes_the_leader_and_every_provider_sees_its_value()
     {
-        await using var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithPatience();
+        await using var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
 
         foreach (var locks in new[] { Locks, OtherLocks })
         {
-            var leader = (await locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldNotBeNull();
+            var leader = (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull();
             (leader.Value, leader.FencingToken).ShouldBe(("server-1", leadership.FencingToken));
             leader.Since.ShouldBeGreaterThan(DateTimeOffset.UnixEpoch);
         }
@@ -34,44 +34,44 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     [Fact]
     public async Task Leader_can_proclaim_a_new_value_without_changing_its_token()
     {
-        await using var leadership = await Locks.Election("billing").CampaignAsync("starting").WithPatience();
-        var before = await OtherLocks.Election("billing").GetLeaderAsync().WithPatience();
+        await using var leadership = await Locks.Election("billing").CampaignAsync("starting").WithTestTimeout();
+        var before = await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout();
 
-        await leadership.ProclaimAsync("ready").AsTask().WithPatience();
+        await leadership.ProclaimAsync("ready").AsTask().WithTestTimeout();
 
         leadership.Value.ShouldBe("ready");
-        (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBe(before! with { Value = "ready" });
+        (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBe(before! with { Value = "ready" });
     }
 
     [Fact]
     public async Task Last_of_many_concurrent_proclamations_determines_the_value()
     {
-        await using var leadership = await Locks.Election("billing").CampaignAsync("-").WithPatience();
+        await using var leadership = await Locks.Election("billing").CampaignAsync("-").WithTestTimeout();
 
-        await Task.WhenAll(Enumerable.Range(1, 64).Select(number => leadership.ProclaimAsync($"{number}").AsTask())).WithPatience();
+        await Task.WhenAll(Enumerable.Range(1, 64).Select(number => leadership.ProclaimAsync($"{number}").AsTask())).WithTestTimeout();
 
         leadership.Value.ShouldBe("64");
-        (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("64");
+        (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("64");
     }
 
     [Fact]
     public async Task Resigning_hands_off_the_leadership_to_a_waiting_candidate_with_a_greater_token()
     {
-        var first = await Locks.Election("billing").CampaignAsync("first").WithPatience();
+        var first = await Locks.Election("billing").CampaignAsync("first").WithTestTimeout();
         var second = OtherLocks.Election("billing").CampaignAsync("second").AsTask();
         await WaitersAsync(1);
 
-        (await first.ResignAsync().WithPatience()).ShouldBeTrue();
-        await using var successor = await second.WithPatience();
+        (await first.ResignAsync().WithTestTimeout()).ShouldBeTrue();
+        await using var successor = await second.WithTestTimeout();
 
         successor.FencingToken.ShouldBeGreaterThan(first.FencingToken);
-        (await Locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("second");
+        (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("second");
     }
 
     [Fact]
     public async Task Candidates_lead_in_arrival_order()
     {
-        var leader = await Locks.Election("billing").CampaignAsync("0").WithPatience();
+        var leader = await Locks.Election("billing").CampaignAsync("0").WithTestTimeout();
         var candidates = new List<Task<ILeadership>>();
         for (var number = 1; number <= 5; number++)
             candidates.Add(OtherLocks.Election("billing").CampaignAsync($"{number}").AsTask());
@@ -80,7 +80,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
         foreach (var candidate in candidates)
         {
             await leader.DisposeAsync();
-            leader = await candidate.WithPatience();
+            leader = await candidate.WithTestTimeout();
             led.Add(leader.Value);
         }
 
@@ -91,71 +91,71 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     [Fact]
     public async Task Resigning_removes_the_leader_value()
     {
-        var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithPatience();
+        var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
 
         await leadership.DisposeAsync();
 
-        (await Locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
-        (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
-        (await leadership.ResignAsync().WithPatience()).ShouldBeTrue();
+        (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
+        (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
+        (await leadership.ResignAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
     public async Task Canceled_candidate_leaves_the_queue()
     {
-        var first = await Locks.Election("billing").CampaignAsync("first").WithPatience();
+        var first = await Locks.Election("billing").CampaignAsync("first").WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var candidate = OtherLocks.Election("billing");
         var second = candidate.CampaignAsync("second", cancellation.Token).AsTask();
         await WaitersAsync(1);
 
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => second.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => second.WithTestTimeout());
         await WaitersAsync(0);
         await first.DisposeAsync();
 
-        (await Locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
-        await using var again = await candidate.CampaignAsync("again").WithPatience();
+        (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
+        await using var again = await candidate.CampaignAsync("again").WithTestTimeout();
     }
 
     [Fact]
     public async Task Campaign_without_a_wait_succeeds_only_if_there_is_no_leader()
     {
         var candidate = OtherLocks.Election("billing");
-        var first = (await Locks.Election("billing").TryCampaignAsync("first", TimeSpan.Zero).WithPatience()).ShouldNotBeNull();
+        var first = (await Locks.Election("billing").TryCampaignAsync("first", TimeSpan.Zero).WithTestTimeout()).ShouldNotBeNull();
 
-        (await candidate.TryCampaignAsync("second", TimeSpan.Zero).WithPatience()).ShouldBeNull();
-        (await Locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("first");
+        (await candidate.TryCampaignAsync("second", TimeSpan.Zero).WithTestTimeout()).ShouldBeNull();
+        (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("first");
         await first.DisposeAsync();
 
-        await using var second = (await candidate.TryCampaignAsync("second", TimeSpan.Zero).WithPatience()).ShouldNotBeNull();
+        await using var second = (await candidate.TryCampaignAsync("second", TimeSpan.Zero).WithTestTimeout()).ShouldNotBeNull();
         (second.Value, second.FencingToken > first.FencingToken).ShouldBe(("second", true));
-        (await Locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("second");
+        (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("second");
     }
 
     [TimedFact]
     public async Task Candidate_whose_wait_expires_leaves_the_queue()
     {
-        await using var first = await Locks.Election("billing").CampaignAsync("first").WithPatience();
+        await using var first = await Locks.Election("billing").CampaignAsync("first").WithTestTimeout();
         var second = OtherLocks.Election("billing").TryCampaignAsync("second", TimeSpan.FromSeconds(2)).AsTask();
         await WaitersAsync(1);
 
         await Provider.PassAsync(TimeSpan.FromSeconds(2.1));
 
-        (await second.WithPatience()).ShouldBeNull();
+        (await second.WithTestTimeout()).ShouldBeNull();
         await WaitersAsync(0);
     }
 
     [Fact]
     public async Task A_candidate_leads_within_its_wait_when_the_leader_resigns()
     {
-        var first = await Locks.Election("billing").CampaignAsync("first").WithPatience();
+        var first = await Locks.Election("billing").CampaignAsync("first").WithTestTimeout();
         var second = OtherLocks.Election("billing").TryCampaignAsync("second", LongWait).AsTask();
         await WaitersAsync(1);
 
         await first.DisposeAsync();
 
-        await using var successor = (await second.WithPatience()).ShouldNotBeNull();
+        await using var successor = (await second.WithTestTimeout()).ShouldNotBeNull();
         successor.Value.ShouldBe("second");
     }
 
@@ -166,7 +166,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
         var tokens = new List<FencingToken>();
         for (var time = 0; time < 10; time++)
         {
-            await using var leadership = await candidate.CampaignAsync($"{time}").WithPatience();
+            await using var leadership = await candidate.CampaignAsync($"{time}").WithTestTimeout();
             tokens.Add(leadership.FencingToken);
         }
 
@@ -176,20 +176,20 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     [Fact]
     public async Task Elections_with_different_names_are_independent()
     {
-        await using var billing = await Locks.Election("billing").CampaignAsync("a").WithPatience();
-        await using var leader = await Locks.Election("billing:leader").CampaignAsync("b").WithPatience();
-        await using var mutex = await Locks.Mutex("{billing}:leader").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var billing = await Locks.Election("billing").CampaignAsync("a").WithTestTimeout();
+        await using var leader = await Locks.Election("billing:leader").CampaignAsync("b").WithTestTimeout();
+        await using var mutex = await Locks.Mutex("{billing}:leader").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await OtherLocks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("a");
-        (await OtherLocks.Election("billing:leader").GetLeaderAsync().WithPatience())!.Value.ShouldBe("b");
+        (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("a");
+        (await OtherLocks.Election("billing:leader").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("b");
     }
 
     [Fact]
     public async Task Administration_reports_a_leadership_as_an_election()
     {
-        await using var leadership = await Locks.Election("billing", new LeaseOptions { Owner = "server-1" }).CampaignAsync("a").WithPatience();
+        await using var leadership = await Locks.Election("billing", new LeaseOptions { Owner = "server-1" }).CampaignAsync("a").WithTestTimeout();
 
-        var seen = (await OtherAdministration.FindAsync("billing").WithPatience()).ShouldNotBeNull();
+        var seen = (await OtherAdministration.FindAsync("billing").WithTestTimeout()).ShouldNotBeNull();
         (seen.Type, seen.HolderCount, seen.Holders[0].Owner).ShouldBe((LockType.Election, 1, "server-1"));
     }
 

@@ -46,7 +46,7 @@ internal sealed class Observer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => _observing.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => _observing.WithTestTimeout());
         _stop.Dispose();
     }
 

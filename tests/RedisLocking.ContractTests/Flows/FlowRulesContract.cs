@@ -15,8 +15,8 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
         var lease = await Locks.Mutex("a").AcquireAsync(LongWait);
         await using var later = await Locks.Mutex("b").AcquireAsync(LongWait);
 
-        await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("a").AcquireAsync(LongWait).WithPatience());
-        await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.AllOf("c", "a").TryAcquireAsync().WithPatience());
+        await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("a").AcquireAsync(LongWait).WithTestTimeout());
+        await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.AllOf("c", "a").TryAcquireAsync().WithTestTimeout());
 
         await lease.DisposeAsync();
         await using var again = await Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
@@ -38,7 +38,7 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
             await Locks.Mutex($"lock:{index}").AcquireAsync(TimeSpan.Zero);
 
         foreach (var index in new[] { 0, 62, 64 })
-            await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex($"lock:{index}").TryAcquireAsync().WithPatience());
+            await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex($"lock:{index}").TryAcquireAsync().WithTestTimeout());
         (await Locks.Mutex("lock:63").TryAcquireAsync()).ShouldBeNull();
     }
 
@@ -53,7 +53,7 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
             previous = await Locks.Mutex($"lock:{index}").AcquireAsync(TimeSpan.Zero);
         }
 
-        await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("a").TryAcquireAsync().WithPatience());
+        await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("a").TryAcquireAsync().WithTestTimeout());
     }
 
     [Theory]
@@ -68,7 +68,7 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
             await Locks.Mutex(second).RunAsync(LongWait, (_, _) => Task.CompletedTask);
         await using var held = await Locks.Mutex(second).AcquireAsync(LongWait);
 
-        var exception = await Should.ThrowAsync<LockOrderException>(() => Locks.Mutex(first).AcquireAsync(LongWait).WithPatience());
+        var exception = await Should.ThrowAsync<LockOrderException>(() => Locks.Mutex(first).AcquireAsync(LongWait).WithTestTimeout());
 
         (exception.Name.Value, exception.Held.Value).ShouldBe((first, second));
         await using var withoutWait = (await Locks.Mutex(first).TryAcquireAsync()).ShouldNotBeNull();
@@ -77,7 +77,7 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
     [Fact]
     public async Task AllOf_is_rejected_when_its_name_order_violates_the_lock_order()
     {
-        await Should.ThrowAsync<LockOrderException>(() => Locks.AllOf("user:1", "order:1").AcquireAsync(LongWait).WithPatience());
+        await Should.ThrowAsync<LockOrderException>(() => Locks.AllOf("user:1", "order:1").AcquireAsync(LongWait).WithTestTimeout());
         await using var both = await Locks.AllOf("order:2", "order:1").AcquireAsync(LongWait);
     }
 }

@@ -21,65 +21,65 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
         {
             foreach (var wait in new[] { TimeSpan.Zero, Timeout.InfiniteTimeSpan })
             {
-                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(requested, "order:42").TryAcquireAsync(wait, ct).WithPatience()));
-                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(requested, "order:42").AcquireAsync(wait, ct).WithPatience()));
+                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(requested, "order:42").TryAcquireAsync(wait, ct).WithTestTimeout()));
+                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(requested, "order:42").AcquireAsync(wait, ct).WithTestTimeout()));
             }
 
             ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(requested, "order:42").RunAsync((_, _) => Task.CompletedTask, ct)));
             lease.ThrowIfLost();
-        }).WithPatience();
+        }).WithTestTimeout();
 
     [Fact]
     public Task Task_started_by_the_flow_cannot_request_the_lock_of_the_flow() =>
         Locks.Mutex("order:42").RunAsync((_, ct) => Task.Run(
             async () =>
                 ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(
-                    () => Locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan, ct).WithPatience())), ct)).WithPatience();
+                    () => Locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan, ct).WithTestTimeout())), ct)).WithTestTimeout();
 
     [Fact]
     public Task Nested_flow_cannot_request_an_outer_lock() =>
         Locks.Mutex("order:42").RunAsync((_, ct) => Locks.Mutex("stock:7").RunAsync(
             async (_, _) =>
-                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithPatience())), ct))
-                    .WithPatience();
+                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithTestTimeout())), ct))
+                    .WithTestTimeout();
 
     [Fact]
     public async Task Reentrant_request_is_rejected_when_either_call_uses_AllOf()
     {
         await Locks.AllOf("stock:7", "order:42").RunAsync(async (_, ct) =>
-            ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithPatience())))
-                .WithPatience();
+            ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithTestTimeout())))
+                .WithTestTimeout();
         await Locks.Mutex("order:42").RunAsync(async (_, ct) =>
             ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(
-                () => Locks.AllOf("stock:7", "order:42").AcquireAsync(LongWait, ct).WithPatience()))).WithPatience();
+                () => Locks.AllOf("stock:7", "order:42").AcquireAsync(LongWait, ct).WithTestTimeout()))).WithTestTimeout();
 
-        await using var free = await Locks.AllOf("stock:7", "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var free = await Locks.AllOf("stock:7", "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [Fact]
     public Task Flow_can_acquire_another_lock_and_another_permit_of_its_semaphore() =>
         Locks.Semaphore("smtp", 2).RunAsync(async (_, ct) =>
         {
-            await using var permit = await Locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero, ct).WithPatience();
-            await using var other = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero, ct).WithPatience();
-        }).WithPatience();
+            await using var permit = await Locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero, ct).WithTestTimeout();
+            await using var other = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero, ct).WithTestTimeout();
+        }).WithTestTimeout();
 
     [Fact]
     public async Task Flow_can_reacquire_a_lock_that_it_released()
     {
-        var lease = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var flow = new LockLeaseAccessor().Enter(lease);
-        ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait).WithPatience()));
+        ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait).WithTestTimeout()));
 
         await lease.DisposeAsync();
 
-        await using var again = await Locks.Mutex("order:42").AcquireAsync(LongWait).WithPatience();
+        await using var again = await Locks.Mutex("order:42").AcquireAsync(LongWait).WithTestTimeout();
     }
 
     [Fact]
     public Task Another_flow_gets_a_normal_conflict() =>
         Locks.Mutex("order:42").RunAsync(async (_, ct) =>
-            (await OutsideOfTheFlow.RunAsync(() => Locks.Mutex("order:42").TryAcquireAsync(ct).AsTask()).WithPatience()).ShouldBeNull()).WithPatience();
+            (await SeparateAsyncFlow.RunAsync(() => Locks.Mutex("order:42").TryAcquireAsync(ct).AsTask()).WithTestTimeout()).ShouldBeNull()).WithTestTimeout();
 
     [Fact]
     public async Task Flow_can_acquire_a_lock_with_the_same_name_from_another_provider()
@@ -87,8 +87,8 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
         using var others = new InMemoryLockProvider();
         await Locks.Mutex("order:42").RunAsync(async (_, ct) =>
         {
-            await using var lease = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero, ct).WithPatience();
-        }).WithPatience();
+            await using var lease = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero, ct).WithTestTimeout();
+        }).WithTestTimeout();
     }
 
     [Fact]
@@ -100,10 +100,10 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
         {
             later = AcquireLaterAsync();
             return Task.CompletedTask;
-        }).WithPatience();
+        }).WithTestTimeout();
 
         left.SetResult();
-        await later.WithPatience();
+        await later.WithTestTimeout();
 
         async Task AcquireLaterAsync()
         {
@@ -120,7 +120,7 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
             flow.Lease.ShouldBeSameAs(lease);
             flow.Find("order:42").ShouldBeSameAs(lease.Parts[1]);
             return Task.CompletedTask;
-        }).WithPatience();
+        }).WithTestTimeout();
 
     private static void ShouldBeRejected(LockHeldByFlowException exception)
     {

@@ -26,10 +26,10 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
 
             tokens.ShouldBe([outer.FencingToken, outer.FencingToken]);
             outer.ThrowIfLost();
-            (await OutsideOfTheFlow.RunAsync(() => competitor.TryAcquireAsync().AsTask())).ShouldBeNull();
-        }).WithPatience();
+            (await SeparateAsyncFlow.RunAsync(() => competitor.TryAcquireAsync().AsTask())).ShouldBeNull();
+        }).WithTestTimeout();
 
-        await using var next = await competitor.AcquireAsync(LongWait).WithPatience();
+        await using var next = await competitor.AcquireAsync(LongWait).WithTestTimeout();
 
         Task RecordAsync(ILockLease lease, CancellationToken stop)
         {
@@ -54,10 +54,10 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
                 await both.DisposeAsync();
             finished = both.Lost;
             await both.DisposeAsync();
-        }).WithPatience();
+        }).WithTestTimeout();
 
         // Callbacks run in reverse order of registration, so a leaked callback would have run by then.
-        await unfinished.CancelledAsync();
+        await unfinished.WaitForCancellationAsync();
         finished.IsCancellationRequested.ShouldBeFalse();
     }
 
@@ -71,12 +71,12 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
             entered.SetResult();
             return done.Task;
         });
-        await entered.Task.WithPatience();
+        await entered.Task.WithTestTimeout();
 
-        (await Locks.Mutex("order:42", Shared).TryRunAsync(NothingAsync).WithPatience()).ShouldBeFalse();
+        (await Locks.Mutex("order:42", Shared).TryRunAsync(NothingAsync).WithTestTimeout()).ShouldBeFalse();
 
         done.SetResult();
-        await holding.WithPatience();
+        await holding.WithTestTimeout();
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
 
         await Should.ThrowAsync<LockHeldByFlowException>(() =>
             Locks.Mutex("a")
-                .RunAsync((_, stop) => sharing.RunAsync((_, stopInner) => Locks.Mutex("a").RunAsync(NothingAsync, stopInner), stop)).WithPatience());
+                .RunAsync((_, stop) => sharing.RunAsync((_, stopInner) => Locks.Mutex("a").RunAsync(NothingAsync, stopInner), stop)).WithTestTimeout());
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
         await otherStore.ConnectAsync();
 
         await otherStore.Locks.Mutex("order:42").RunAsync(async (outer, stop) =>
-            (await Locks.Mutex("order:42", Shared).RunAsync(GetLeaseIdAsync, stop)).ShouldNotBe(outer.LeaseId)).WithPatience();
+            (await Locks.Mutex("order:42", Shared).RunAsync(GetLeaseIdAsync, stop)).ShouldNotBe(outer.LeaseId)).WithTestTimeout();
     }
 
     [Fact]
@@ -112,14 +112,14 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
                     inner.Parts.Select(part => part.Name.Value).ShouldBe(["b", "a"]);
                     (await Locks.Mutex("a", Shared).RunAsync(GetLeaseIdAsync, stopInner)).ShouldBe(outer.LeaseId);
                     (await Locks.Mutex("b", Shared).RunAsync(GetLeaseIdAsync, stopInner)).ShouldBe(inner.LeaseId);
-                    (await OutsideOfTheFlow.RunAsync(() => OtherLocks.Mutex("b").TryAcquireAsync().AsTask())).ShouldBeNull();
+                    (await SeparateAsyncFlow.RunAsync(() => OtherLocks.Mutex("b").TryAcquireAsync().AsTask())).ShouldBeNull();
                 },
                 stop);
 
-            await using var taken = await OutsideOfTheFlow.RunAsync(() => OtherLocks.Mutex("b").AcquireAsync(LongWait).AsTask());
+            await using var taken = await SeparateAsyncFlow.RunAsync(() => OtherLocks.Mutex("b").AcquireAsync(LongWait).AsTask());
             (await both.TryRunAsync(NothingAsync, stop)).ShouldBeFalse();
             outer.ThrowIfLost();
-        }).WithPatience();
+        }).WithTestTimeout();
     }
 
     [Fact]
@@ -127,11 +127,11 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     {
         var order = Locks.Mutex("order:42", Shared);
         var ended = new TaskCompletionSource();
-        var (outerId, later) = await order.RunAsync((outer, _) => Task.FromResult((outer.LeaseId, AcquireLaterAsync()))).WithPatience();
+        var (outerId, later) = await order.RunAsync((outer, _) => Task.FromResult((outer.LeaseId, AcquireLaterAsync()))).WithTestTimeout();
 
         ended.SetResult();
 
-        (await later.WithPatience()).ShouldNotBe(outerId);
+        (await later.WithTestTimeout()).ShouldNotBe(outerId);
 
         async Task<string> AcquireLaterAsync()
         {
@@ -145,11 +145,11 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     {
         var order = Locks.Mutex("order:42", Shared);
         var ended = new TaskCompletionSource();
-        var nested = await order.RunAsync((_, stop) => Task.FromResult(order.RunAsync((_, _) => ended.Task, stop))).WithPatience();
+        var nested = await order.RunAsync((_, stop) => Task.FromResult(order.RunAsync((_, _) => ended.Task, stop))).WithTestTimeout();
 
         ended.SetResult();
 
-        (await Should.ThrowAsync<LockLostException>(() => nested.WithPatience())).Message.ShouldContain("was released");
+        (await Should.ThrowAsync<LockLostException>(() => nested.WithTestTimeout())).Message.ShouldContain("was released");
     }
 
     [Fact]
@@ -162,9 +162,9 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
             var lease = await order.AcquireAsync(TimeSpan.Zero, stop);
             lease.Lost.IsCancellationRequested.ShouldBeFalse();
             return (lease, lease.Lost);
-        }).WithPatience();
+        }).WithTestTimeout();
 
-        await lost.CancelledAsync();
+        await lost.WaitForCancellationAsync();
         (await shared.ReleaseAsync()).ShouldBeFalse();
     }
 
@@ -174,10 +174,10 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
         var throttled = Locks.Mutex("order:42", Shared with { MinHold = TimeSpan.FromMinutes(1) });
 
         var exception = await Should.ThrowAsync<LockHeldByFlowException>(
-            () => Locks.Mutex("order:42").RunAsync((_, stop) => throttled.RunAsync(NothingAsync, stop)).WithPatience());
+            () => Locks.Mutex("order:42").RunAsync((_, stop) => throttled.RunAsync(NothingAsync, stop)).WithTestTimeout());
 
         exception.Message.ShouldContain("MinHold of 00:01:00");
-        await throttled.RunAsync(LongWait, (_, stop) => throttled.RunAsync(NothingAsync, stop)).WithPatience();
+        await throttled.RunAsync(LongWait, (_, stop) => throttled.RunAsync(NothingAsync, stop)).WithTestTimeout();
     }
 
     private static Task NothingAsync(ILockLease lease, CancellationToken stop) => Task.CompletedTask;

@@ -20,7 +20,7 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
                 reader.LeaseId.ShouldBe(writer.LeaseId);
                 await Locks.WriteLock("catalog", Shared).RunAsync(NothingAsync, stopReader);
             },
-            stop)).WithPatience();
+            stop)).WithTestTimeout();
     }
 
     [Theory]
@@ -33,7 +33,7 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
         var outer = held == HeldAs.Permit ? Locks.Semaphore("catalog", 3) : Locks.Lock(held, "catalog");
 
         var exception = await Should.ThrowAsync<LockHeldByFlowException>(() =>
-            outer.RunAsync((_, stop) => Locks.Lock(wanted, "catalog", Shared).RunAsync(NothingAsync, stop)).WithPatience());
+            outer.RunAsync((_, stop) => Locks.Lock(wanted, "catalog", Shared).RunAsync(NothingAsync, stop)).WithTestTimeout());
 
         exception.Message.ShouldContain(reason);
     }
@@ -44,7 +44,7 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
         var mails = Locks.Semaphore("mails", 3, Shared);
 
         var seen = await mails.RunAsync(
-            (_, stop) => mails.RunAsync((_, stopInner) => Administration.FindAsync("mails", stopInner).AsTask(), stop)).WithPatience();
+            (_, stop) => mails.RunAsync((_, stopInner) => Administration.FindAsync("mails", stopInner).AsTask(), stop)).WithTestTimeout();
 
         seen.ShouldNotBeNull().HolderCount.ShouldBe(1);
     }
@@ -59,7 +59,7 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
         {
             await Should.ThrowAsync<LockLostException>(() => order.RunAsync(LoseAsync, CancellationToken.None));
             await order.RunAsync((_, _) => Task.FromResult(ranAgain = true), CancellationToken.None);
-        }).WithPatience());
+        }).WithTestTimeout());
 
         ranAgain.ShouldBeFalse();
 
@@ -81,7 +81,7 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
                 () => order.RunAsync((inner, stopInner) => inner.DetachAsync(cancellationToken: stopInner).AsTask(), stop));
             await Should.ThrowAsync<LockHeldByFlowException>(() => order.TryAcquireDetachedAsync(TimeSpan.Zero, stop).AsTask());
             outer.ThrowIfLost();
-        }).WithPatience();
+        }).WithTestTimeout();
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
             Should.NotThrow(() => (shared.IsHeld(), Lifetime.Of(shared)));
             (await Should.ThrowAsync<InvalidOperationException>(() => shared.TryUpgradeAsync(TimeSpan.Zero, stop).AsTask()))
                 .Message.ShouldContain("shared with an outer call");
-        }).WithPatience();
+        }).WithTestTimeout();
     }
 
     [Fact]

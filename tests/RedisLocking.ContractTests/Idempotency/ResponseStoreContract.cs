@@ -18,69 +18,69 @@ public abstract class ResponseStoreContract<TFixture>(TFixture fixture) : Provid
     [Fact]
     public async Task First_request_begins_the_record_and_its_stored_response_is_found()
     {
-        (await Store.FindAsync(Name).WithPatience()).ShouldBeNull();
+        (await Store.FindAsync(Name).WithTestTimeout()).ShouldBeNull();
 
-        ShouldBe(await Store.BeginAsync(Name, new(5), Request, Day).WithPatience(), 5, Request, response: null);
-        ShouldBe(await OtherStore.FindAsync(Name).WithPatience(), 5, Request, response: null);
-        (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithPatience()).ShouldBeTrue();
+        ShouldBe(await Store.BeginAsync(Name, new(5), Request, Day).WithTestTimeout(), 5, Request, response: null);
+        ShouldBe(await OtherStore.FindAsync(Name).WithTestTimeout(), 5, Request, response: null);
+        (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithTestTimeout()).ShouldBeTrue();
 
-        ShouldBe(await OtherStore.FindAsync(Name).WithPatience(), 5, Request, Response);
-        ShouldBe(await OtherStore.BeginAsync(Name, new(6), Request, Day).WithPatience(), 5, Request, Response);
-        ShouldBe(await OtherStore.BeginAsync(Name, new(7), OtherRequest, Day).WithPatience(), 5, Request, Response);
+        ShouldBe(await OtherStore.FindAsync(Name).WithTestTimeout(), 5, Request, Response);
+        ShouldBe(await OtherStore.BeginAsync(Name, new(6), Request, Day).WithTestTimeout(), 5, Request, Response);
+        ShouldBe(await OtherStore.BeginAsync(Name, new(7), OtherRequest, Day).WithTestTimeout(), 5, Request, Response);
     }
 
     [Fact]
     public async Task Retry_takes_over_a_record_without_a_response_only_if_the_request_is_the_same()
     {
-        await Store.BeginAsync(Name, new(5), Request, Day).WithPatience();
+        await Store.BeginAsync(Name, new(5), Request, Day).WithTestTimeout();
 
-        ShouldBe(await OtherStore.BeginAsync(Name, new(6), OtherRequest, Day).WithPatience(), 5, Request, response: null);
-        ShouldBe(await OtherStore.BeginAsync(Name, new(7), Request, Day).WithPatience(), 7, Request, response: null);
+        ShouldBe(await OtherStore.BeginAsync(Name, new(6), OtherRequest, Day).WithTestTimeout(), 5, Request, response: null);
+        ShouldBe(await OtherStore.BeginAsync(Name, new(7), Request, Day).WithTestTimeout(), 7, Request, response: null);
     }
 
     [Fact]
     public async Task Request_that_lost_its_lock_cannot_store_a_response_after_the_next_request_has_started()
     {
-        await Store.BeginAsync(Name, new(5), Request, Day).WithPatience();
-        await OtherStore.BeginAsync(Name, new(6), Request, Day).WithPatience();
+        await Store.BeginAsync(Name, new(5), Request, Day).WithTestTimeout();
+        await OtherStore.BeginAsync(Name, new(6), Request, Day).WithTestTimeout();
 
-        (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithPatience()).ShouldBeFalse();
-        ShouldBe(await Store.FindAsync(Name).WithPatience(), 6, Request, response: null);
-        (await OtherStore.KeepAsync(new(Name, new(6), Request, OtherResponse, Day)).WithPatience()).ShouldBeTrue();
-        (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithPatience()).ShouldBeFalse();
-        ShouldBe(await Store.BeginAsync(Name, new(5), Request, Day).WithPatience(), 6, Request, OtherResponse);
+        (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithTestTimeout()).ShouldBeFalse();
+        ShouldBe(await Store.FindAsync(Name).WithTestTimeout(), 6, Request, response: null);
+        (await OtherStore.KeepAsync(new(Name, new(6), Request, OtherResponse, Day)).WithTestTimeout()).ShouldBeTrue();
+        (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithTestTimeout()).ShouldBeFalse();
+        ShouldBe(await Store.BeginAsync(Name, new(5), Request, Day).WithTestTimeout(), 6, Request, OtherResponse);
     }
 
     [Fact]
     public async Task A_request_that_begins_after_a_later_one_sees_its_token()
     {
-        await Store.BeginAsync(Name, new(9_007_199_254_740_991), Request, Day).WithPatience();
+        await Store.BeginAsync(Name, new(9_007_199_254_740_991), Request, Day).WithTestTimeout();
 
-        ShouldBe(await OtherStore.BeginAsync(Name, new(9_007_199_254_740_990), Request, Day).WithPatience(), 9_007_199_254_740_991, Request, response: null);
+        ShouldBe(await OtherStore.BeginAsync(Name, new(9_007_199_254_740_990), Request, Day).WithTestTimeout(), 9_007_199_254_740_991, Request, response: null);
     }
 
     [TimedFact]
     public async Task Record_expires_after_its_retention_time()
     {
-        await Store.BeginAsync(Name, new(5), Request, TimeSpan.FromMilliseconds(200)).WithPatience();
+        await Store.BeginAsync(Name, new(5), Request, TimeSpan.FromMilliseconds(200)).WithTestTimeout();
         await Provider.PassAsync(TimeSpan.FromMilliseconds(300));
         await GoneAsync();
 
         // The record expired while its request was running.
-        (await Store.KeepAsync(new(Name, new(5), Request, Response, TimeSpan.FromMilliseconds(200))).WithPatience()).ShouldBeTrue();
+        (await Store.KeepAsync(new(Name, new(5), Request, Response, TimeSpan.FromMilliseconds(200))).WithTestTimeout()).ShouldBeTrue();
         await Provider.PassAsync(TimeSpan.FromMilliseconds(300));
         await GoneAsync();
-        ShouldBe(await Store.BeginAsync(Name, new(6), OtherRequest, Day).WithPatience(), 6, OtherRequest, response: null);
+        ShouldBe(await Store.BeginAsync(Name, new(6), OtherRequest, Day).WithTestTimeout(), 6, OtherRequest, response: null);
     }
 
     [Fact]
     public async Task Stored_response_is_not_a_lock()
     {
-        await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithPatience();
+        await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithTestTimeout();
 
-        (await Administration.ListAsync().WithPatience()).Locks.ShouldBeEmpty();
-        await using var lease = await Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
-        ShouldBe(await Store.FindAsync(Name).WithPatience(), 5, Request, Response);
+        (await Administration.ListAsync().WithTestTimeout()).Locks.ShouldBeEmpty();
+        await using var lease = await Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        ShouldBe(await Store.FindAsync(Name).WithTestTimeout(), 5, Request, Response);
     }
 
     private Task GoneAsync() => Eventually.BecomesTrueAsync(async () => await OtherStore.FindAsync(Name) is null, "the record has expired");

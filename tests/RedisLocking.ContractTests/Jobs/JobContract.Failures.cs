@@ -17,23 +17,23 @@ public abstract partial class JobContract<TFixture>
         var second = await takeover;
         (second.Run.Occurrence, second.Run.Attempt).ShouldBe((Monday, 2));
         second.End.SetResult();
-        (await second.Call.WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await second.Call.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
 
     [Fact]
     public async Task A_run_whose_lease_was_lost_records_nothing_and_starts_again_with_a_greater_token()
     {
         var first = await StartAsync(Job, Monday);
-        await OtherAdministration.ForceReleaseAsync("report").WithPatience();
+        await OtherAdministration.ForceReleaseAsync("report").WithTestTimeout();
         var second = await StartAsync(OtherJob, Monday);
 
         first.End.SetResult();
 
         await Should.ThrowAsync<LockLostException>(first.Call);
-        (await Job.GetStatusAsync().WithPatience()).LastCompleted.ShouldBeNull();
+        (await Job.GetStatusAsync().WithTestTimeout()).LastCompleted.ShouldBeNull();
         second.Run.FencingToken.ShouldBeGreaterThan(first.Run.FencingToken);
         second.End.SetResult();
-        (await second.Call.WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await second.Call.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
 
     [Fact]
@@ -42,12 +42,12 @@ public abstract partial class JobContract<TFixture>
         foreach (var job in new[] { Job, OtherJob, Job })
             await Should.ThrowAsync<IOException>(() => job.RunOnceAsync(Monday, Fail));
 
-        (await OtherJob.RunOnceAsync(Monday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.GivenUp);
+        (await OtherJob.RunOnceAsync(Monday, MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.GivenUp);
 
         var next = await StartAsync(OtherJob, Tuesday);
         next.Run.Attempt.ShouldBe(1);
         next.End.SetResult();
-        await next.Call.WithPatience();
+        await next.Call.WithTestTimeout();
     }
 
     [Fact]
@@ -55,9 +55,9 @@ public abstract partial class JobContract<TFixture>
     {
         var once = Locks.Job("report", new() { MaxAttempts = 1 });
         await Should.ThrowAsync<IOException>(() => once.RunOnceAsync(Monday, Fail));
-        (await once.RunOnceAsync(Monday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.GivenUp);
+        (await once.RunOnceAsync(Monday, MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.GivenUp);
 
-        (await OtherJob.RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await OtherJob.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public abstract partial class JobContract<TFixture>
             },
             stop.Token));
 
-        (await once.RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await once.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
 
     [Fact]
@@ -83,8 +83,8 @@ public abstract partial class JobContract<TFixture>
     {
         using var stop = new CancellationTokenSource();
 
-        (await Job.RunOnceAsync(Monday, (_, _) => stop.CancelAsync(), stop.Token).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await Job.RunOnceAsync(Monday, (_, _) => stop.CancelAsync(), stop.Token).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
-        (await OtherJob.RunOnceAsync(Monday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.AlreadyCompleted);
+        (await OtherJob.RunOnceAsync(Monday, MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.AlreadyCompleted);
     }
 }

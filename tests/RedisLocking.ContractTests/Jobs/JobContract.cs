@@ -17,12 +17,12 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     [Fact]
     public async Task Late_instance_skips_a_completed_occurrence_and_runs_the_next_one()
     {
-        (await Job.RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
-        (await OtherJob.RunOnceAsync(Monday.ToOffset(TimeSpan.FromHours(9)), MustNotRun).WithPatience()).ShouldBe(JobOutcome.AlreadyCompleted);
-        (await OtherJob.RunOnceAsync(Tuesday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
-        (await Job.RunOnceAsync(Monday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.Superseded);
-        (await Locks.Job("other").RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await OtherJob.RunOnceAsync(Monday.ToOffset(TimeSpan.FromHours(9)), MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.AlreadyCompleted);
+        (await OtherJob.RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
+        (await Job.RunOnceAsync(Monday, MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.Superseded);
+        (await Locks.Job("other").RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
             var runs = 0;
 
             var outcomes = await Task.WhenAll(Enumerable.Range(0, 8).Select(caller => Task.Run(
-                () => (caller % 2 == 0 ? Job : OtherJob).RunOnceAsync(occurrence, (_, _) => Task.FromResult(Interlocked.Increment(ref runs)))))).WithPatience();
+                () => (caller % 2 == 0 ? Job : OtherJob).RunOnceAsync(occurrence, (_, _) => Task.FromResult(Interlocked.Increment(ref runs)))))).WithTestTimeout();
 
             runs.ShouldBe(1);
             outcomes.Order().ShouldBe([JobOutcome.Completed, .. Enumerable.Repeat(JobOutcome.AlreadyCompleted, 7)]);
@@ -46,25 +46,25 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     {
         var first = await StartAsync(Job, Tuesday);
 
-        (await OtherLocks.Mutex("report").TryAcquireAsync().WithPatience()).ShouldBeNull();
-        (await OtherLocks.Job("report", new() { Wait = TimeSpan.Zero }).RunOnceAsync(Tuesday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.Busy);
-        (await OtherJob.RunOnceAsync(Monday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.Superseded);
+        (await OtherLocks.Mutex("report").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        (await OtherLocks.Job("report", new() { Wait = TimeSpan.Zero }).RunOnceAsync(Tuesday, MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.Busy);
+        (await OtherJob.RunOnceAsync(Monday, MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.Superseded);
 
         first.End.SetResult();
-        (await first.Call.WithPatience()).ShouldBe(JobOutcome.Completed);
-        (await Administration.FindAsync("report").WithPatience()).ShouldBeNull();
+        (await first.Call.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
+        (await Administration.FindAsync("report").WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Job_status_reports_the_last_started_and_completed_occurrences()
     {
-        var before = await OtherJob.GetStatusAsync().WithPatience();
+        var before = await OtherJob.GetStatusAsync().WithTestTimeout();
         before.ShouldBe(new JobStatus(before.Now, LastStarted: null, Attempts: 0, LastCompleted: null, LastSuccess: null));
 
-        await Job.RunOnceAsync(Monday, Succeed).WithPatience();
+        await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout();
         await Should.ThrowAsync<IOException>(() => Job.RunOnceAsync(Tuesday, Fail));
 
-        var after = await OtherJob.GetStatusAsync().WithPatience();
+        var after = await OtherJob.GetStatusAsync().WithTestTimeout();
         (after.LastStarted, after.Attempts, after.LastCompleted).ShouldBe((Tuesday, 1, Monday));
         after.LastSuccess.ShouldNotBeNull().ShouldBeInRange(before.Now, after.Now);
     }
@@ -72,13 +72,13 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     [TimedFact]
     public async Task First_registration_time_is_kept_and_does_not_count_as_a_run()
     {
-        var first = await Job.RegisterAsync().WithPatience();
+        var first = await Job.RegisterAsync().WithTestTimeout();
         (first.Registered, first.LastStarted, first.LastSuccess).ShouldBe((first.Now, null, null));
         await Provider.PassAsync(TimeSpan.FromMilliseconds(5));
 
-        (await OtherJob.RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await OtherJob.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
-        var second = await OtherJob.RegisterAsync().WithPatience();
+        var second = await OtherJob.RegisterAsync().WithTestTimeout();
         (second.Registered, second.LastCompleted).ShouldBe((first.Now, Monday));
     }
 
@@ -86,10 +86,10 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     public async Task Job_record_keeps_the_last_scheduler_and_the_scheduler_of_the_last_attempt()
     {
         JobScheduler shop = new("Shöp") { Environment = "Staging", Schedule = "0 2 * * * (UTC)" }, billing = new("Billing");
-        await Locks.Job("report", new() { Scheduler = shop }).RecordSchedulerAsync(Monday).AsTask().WithPatience();
-        await Locks.Job("report", new() { Scheduler = billing }).RunOnceAsync(Tuesday, Succeed).WithPatience();
+        await Locks.Job("report", new() { Scheduler = shop }).RecordSchedulerAsync(Monday).AsTask().WithTestTimeout();
+        await Locks.Job("report", new() { Scheduler = billing }).RunOnceAsync(Tuesday, Succeed).WithTestTimeout();
 
-        var status = await OtherJob.GetStatusAsync().WithPatience();
+        var status = await OtherJob.GetStatusAsync().WithTestTimeout();
 
         (status.Scheduler, status.ScheduledSince, status.StartedBy).ShouldBe((shop, Monday, billing));
     }
@@ -100,17 +100,17 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
         var options = new JobOptions { MaxAttempts = 1, Lease = new() { MinHold = TimeSpan.FromHours(1) } };
         await Should.ThrowAsync<IOException>(() => Job.RunOnceAsync(Monday, Fail));
 
-        (await Locks.Job("report", options).RunOnceAsync(Monday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.GivenUp);
-        (await OtherLocks.Job("report", options).RunOnceAsync(Tuesday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await Locks.Job("report", options).RunOnceAsync(Monday, MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.GivenUp);
+        (await OtherLocks.Job("report", options).RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
-        (await Locks.Mutex("report").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.Mutex("report").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Unix_epoch_is_rejected_once_the_job_has_had_a_real_occurrence()
     {
-        (await Job.RunOnceAsync(DateTimeOffset.UnixEpoch, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
-        await Job.RunOnceAsync(Monday, Succeed).WithPatience();
+        (await Job.RunOnceAsync(DateTimeOffset.UnixEpoch, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
+        await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout();
 
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Job.RunOnceAsync(DateTimeOffset.UnixEpoch, MustNotRun))).Message.ShouldContain(
             "the scheduler did not specify one");
@@ -121,7 +121,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     {
         (ILockLease? Given, ILockLease? Found) seen = default;
 
-        await Job.RunOnceAsync(Monday, (run, _) => Task.FromResult(seen = (run.Lease, new LockLeaseAccessor().Lease))).WithPatience();
+        await Job.RunOnceAsync(Monday, (run, _) => Task.FromResult(seen = (run.Lease, new LockLeaseAccessor().Lease))).WithTestTimeout();
 
         seen.Found.ShouldNotBeNull().ShouldBeSameAs(seen.Given);
     }
@@ -137,12 +137,12 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     [Fact]
     public async Task Occurrence_too_far_in_the_future_is_rejected()
     {
-        var now = DateTimeOffset.FromUnixTimeSeconds((await Job.GetStatusAsync().WithPatience()).Now.ToUnixTimeSeconds());
+        var now = DateTimeOffset.FromUnixTimeSeconds((await Job.GetStatusAsync().WithTestTimeout()).Now.ToUnixTimeSeconds());
 
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Job.RunOnceAsync(now.AddHours(1), MustNotRun)))
             .Message.ShouldContain("at most 10 minutes ahead");
 
-        (await OtherJob.RunOnceAsync(now.AddMinutes(9), Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await OtherJob.RunOnceAsync(now.AddMinutes(9), Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
 
     [Fact]
@@ -172,6 +172,6 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
             started.SetResult(run);
             return end.Task;
         });
-        return (await started.Task.WithPatience(), end, call);
+        return (await started.Task.WithTestTimeout(), end, call);
     }
 }

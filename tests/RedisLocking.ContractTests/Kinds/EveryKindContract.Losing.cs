@@ -10,8 +10,8 @@ public abstract partial class EveryKindContract<TFixture>
     [OfferedKinds]
     public async Task A_lease_that_was_held_for_its_MaxHold_is_lost_and_leaves_the_lock_to_a_waiter(HeldAs kind)
     {
-        var lost = await Locks.Lock(kind, "order:42", new LeaseOptions { MaxHold = MaxHold }).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var notified = lost.Lost.CancelledAsync();
+        var lost = await Locks.Lock(kind, "order:42", new LeaseOptions { MaxHold = MaxHold }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var notified = lost.Lost.WaitForCancellationAsync();
         var waiting = OtherLocks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait).AsTask();
 
         await Provider.PassAsync(MaxHold);
@@ -21,12 +21,12 @@ public abstract partial class EveryKindContract<TFixture>
         loss.Name.ShouldBe(new LockName("order:42"));
         loss.Message.ShouldContain("order:42");
         loss.Message.ShouldContain("MaxHold");
-        await using var next = await waiting.WithPatience();
-        (await lost.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        await using var next = await waiting.WithTestTimeout();
+        (await lost.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         await lost.DisposeAsync();
         next.ThrowIfLost();
         next.FencingToken.ShouldBeGreaterThan(lost.FencingToken);
-        (await Locks.Lock(kind, "order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.Lock(kind, "order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [TimedTheory]
@@ -35,13 +35,13 @@ public abstract partial class EveryKindContract<TFixture>
     {
         // Long enough to tolerate a renewal that an overloaded machine delays for seconds.
         var ttl = TimeSpan.FromSeconds(5);
-        var lease = await Locks.Lock(kind, "order:42", new LeaseOptions { Ttl = ttl }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Lock(kind, "order:42", new LeaseOptions { Ttl = ttl }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await Provider.PassAsync(1.3 * ttl);
 
         lease.ThrowIfLost();
-        (await OtherLocks.ConflictingLock(kind, "order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await OtherLocks.ConflictingLock(kind, "order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Theory]
@@ -52,35 +52,35 @@ public abstract partial class EveryKindContract<TFixture>
         await Provider.DisposeLocksAsync();
 
         Should.Throw<ObjectDisposedException>(() => Locks.Lock(kind, "order:42"));
-        await Should.ThrowAsync<ObjectDisposedException>(() => before.TryAcquireAsync().WithPatience());
-        await Should.ThrowAsync<ObjectDisposedException>(() => before.AcquireAsync(LongWait).WithPatience());
+        await Should.ThrowAsync<ObjectDisposedException>(() => before.TryAcquireAsync().WithTestTimeout());
+        await Should.ThrowAsync<ObjectDisposedException>(() => before.AcquireAsync(LongWait).WithTestTimeout());
     }
 
     [Theory]
     [OfferedKinds]
     public async Task Disposed_provider_notifies_its_holders_and_lets_them_release(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var lost = lease.Lost.CancelledAsync();
+        var lease = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lost = lease.Lost.WaitForCancellationAsync();
 
         var disposing = Provider.DisposeLocksAsync().AsTask();
 
         await lost;
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("provider");
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await disposing.WithPatience();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        await disposing.WithTestTimeout();
     }
 
     [Theory]
     [OfferedKinds]
     public async Task Disposed_provider_fails_its_waiters(HeldAs kind)
     {
-        await using var holder = await OtherLocks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await OtherLocks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = Locks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait).AsTask();
 
         await Provider.DisposeLocksAsync();
 
-        var unavailable = await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience());
+        var unavailable = await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout());
         unavailable.Name.ShouldBe(new LockName("order:42"));
     }
 }

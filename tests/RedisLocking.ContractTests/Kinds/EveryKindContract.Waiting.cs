@@ -8,13 +8,13 @@ public abstract partial class EveryKindContract<TFixture>
     [OfferedKinds]
     public async Task Waiter_acquires_the_lock_when_it_is_released(HeldAs kind)
     {
-        var holder = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = OtherLocks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait).AsTask();
         waiting.IsCompleted.ShouldBeFalse();
 
-        (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
         lease.ThrowIfLost();
     }
@@ -23,14 +23,14 @@ public abstract partial class EveryKindContract<TFixture>
     [OfferedKinds]
     public async Task Wait_that_times_out_returns_null_or_throws_a_conflict(HeldAs kind)
     {
-        await using var holder = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var tried = Locks.ConflictingLock(kind, "order:42").TryAcquireAsync(ShortWait).AsTask();
         var wanted = Locks.ConflictingLock(kind, "order:42").AcquireAsync(ShortWait).AsTask();
 
         await Provider.PassAsync(ShortWait);
 
-        (await tried.WithPatience()).ShouldBeNull();
-        var conflict = await Should.ThrowAsync<LockConflictException>(() => wanted.WithPatience());
+        (await tried.WithTestTimeout()).ShouldBeNull();
+        var conflict = await Should.ThrowAsync<LockConflictException>(() => wanted.WithTestTimeout());
         conflict.Name.ShouldBe(new LockName("order:42"));
         conflict.Message.ShouldContain("waited 0.3 s");
         conflict.RetryAfter.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromTicks(1), TimeSpan.FromSeconds(1));
@@ -41,17 +41,17 @@ public abstract partial class EveryKindContract<TFixture>
     public async Task Canceled_wait_throws_and_the_next_waiter_acquires_the_lock(HeldAs kind)
     {
         using var cancellation = new CancellationTokenSource();
-        var holder = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var first = Locks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
         var second = Locks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait).AsTask();
 
         await cancellation.CancelAsync();
-        var cancelled = await Should.ThrowAsync<OperationCanceledException>(() => first.WithPatience());
+        var cancelled = await Should.ThrowAsync<OperationCanceledException>(() => first.WithTestTimeout());
         cancelled.CancellationToken.ShouldBe(cancellation.Token);
         second.IsCompleted.ShouldBeFalse();
 
         await holder.DisposeAsync();
-        await using var lease = await second.WithPatience();
+        await using var lease = await second.WithTestTimeout();
     }
 
     [Theory]
@@ -61,12 +61,12 @@ public abstract partial class EveryKindContract<TFixture>
         for (var round = 0; round < 100; round++)
         {
             using var cancellation = new CancellationTokenSource();
-            var holder = await Locks.Lock(kind, "order:42").AcquireAsync(LongWait).WithPatience();
+            var holder = await Locks.Lock(kind, "order:42").AcquireAsync(LongWait).WithTestTimeout();
             var waiting = AcquireAndReleaseAsync(cancellation.Token);
 
-            await Task.WhenAll(Task.Run(cancellation.Cancel), Task.Run(() => holder.DisposeAsync().AsTask()), waiting).WithPatience();
+            await Task.WhenAll(Task.Run(cancellation.Cancel), Task.Run(() => holder.DisposeAsync().AsTask()), waiting).WithTestTimeout();
 
-            await using var next = await Locks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait).WithPatience();
+            await using var next = await Locks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait).WithTestTimeout();
         }
 
         async Task AcquireAndReleaseAsync(CancellationToken cancellationToken)
@@ -90,10 +90,10 @@ public abstract partial class EveryKindContract<TFixture>
 
         foreach (var wait in new[] { TimeSpan.Zero, LongWait, Timeout.InfiniteTimeSpan })
         {
-            await Should.ThrowAsync<OperationCanceledException>(() => Locks.Lock(kind, "order:42").TryAcquireAsync(wait, cancelled).WithPatience());
-            await Should.ThrowAsync<OperationCanceledException>(() => Locks.Lock(kind, "order:42").AcquireAsync(wait, cancelled).WithPatience());
+            await Should.ThrowAsync<OperationCanceledException>(() => Locks.Lock(kind, "order:42").TryAcquireAsync(wait, cancelled).WithTestTimeout());
+            await Should.ThrowAsync<OperationCanceledException>(() => Locks.Lock(kind, "order:42").AcquireAsync(wait, cancelled).WithTestTimeout());
         }
 
-        await using var lease = await Locks.ConflictingLock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await Locks.ConflictingLock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 }

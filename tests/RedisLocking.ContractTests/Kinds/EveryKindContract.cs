@@ -13,7 +13,7 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
     [OfferedKinds]
     public async Task Free_lock_is_acquired(HeldAs kind)
     {
-        await using var lease = await Locks.Lock(kind, "order:42").TryAcquireAsync().WithPatience();
+        await using var lease = await Locks.Lock(kind, "order:42").TryAcquireAsync().WithTestTimeout();
 
         lease.ShouldNotBeNull();
         lease.Name.ShouldBe(new LockName("order:42"));
@@ -30,13 +30,13 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
     {
         for (var round = 0; round < 5; round++)
         {
-            var lease = await Locks.Lock(kind, "order:42", new LeaseOptions { ReleaseInBackground = true }).AcquireAsync(TimeSpan.Zero).WithPatience();
+            var lease = await Locks.Lock(kind, "order:42", new LeaseOptions { ReleaseInBackground = true }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
             await lease.DisposeAsync();
 
-            await using var next = await Locks.ConflictingLock(kind, "order:42").TryAcquireAsync().WithPatience();
+            await using var next = await Locks.ConflictingLock(kind, "order:42").TryAcquireAsync().WithTestTimeout();
             next.ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(lease.FencingToken);
-            (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         }
     }
 
@@ -44,12 +44,12 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
     [OfferedKinds]
     public async Task Conflict_includes_the_lock_name_and_RetryAfter(HeldAs kind)
     {
-        await using var lease = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         foreach (var locks in new[] { Locks, OtherLocks })
         {
-            (await locks.ConflictingLock(kind, "order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
-            var conflict = await Should.ThrowAsync<LockConflictException>(() => locks.ConflictingLock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience());
+            (await locks.ConflictingLock(kind, "order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+            var conflict = await Should.ThrowAsync<LockConflictException>(() => locks.ConflictingLock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
             conflict.Name.ShouldBe(new LockName("order:42"));
             conflict.Message.ShouldContain("order:42");
             conflict.RetryAfter.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromTicks(1), TimeSpan.FromSeconds(1));
@@ -60,17 +60,17 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
     [OfferedKinds]
     public async Task Repeated_release_and_disposal_never_free_the_lock_of_the_next_holder(HeldAs kind)
     {
-        var first = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await first.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await using var second = await OtherLocks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var first = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await first.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        await using var second = await OtherLocks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await first.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await first.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await first.DisposeAsync();
         await first.DisposeAsync();
 
         second.ThrowIfLost();
-        (await Locks.ConflictingLock(kind, "order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
-        (await second.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await Locks.ConflictingLock(kind, "order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        (await second.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         Should.Throw<LockLostException>(first.ThrowIfLost).Message.ShouldContain("released");
         first.Lost.IsCancellationRequested.ShouldBeFalse();
     }
@@ -83,9 +83,9 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
         for (var grant = 0; grant < 50; grant++)
         {
             var provider = grant % 3 == 0 ? OtherLocks : Locks;
-            await using (var lease = await provider.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience())
+            await using (var lease = await provider.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
                 tokens.Add(lease.FencingToken);
-            await using (var competitor = await provider.ConflictingLock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience())
+            await using (var competitor = await provider.ConflictingLock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
                 tokens.Add(competitor.FencingToken);
         }
 
@@ -103,8 +103,8 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
     {
         foreach (var wait in new[] { TimeSpan.FromTicks(-1), TimeSpan.FromMilliseconds(-2), TimeSpan.MinValue })
         {
-            var tried = await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Locks.Lock(kind, "order:42").TryAcquireAsync(wait).WithPatience());
-            var wanted = await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Locks.Lock(kind, "order:42").AcquireAsync(wait).WithPatience());
+            var tried = await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Locks.Lock(kind, "order:42").TryAcquireAsync(wait).WithTestTimeout());
+            var wanted = await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Locks.Lock(kind, "order:42").AcquireAsync(wait).WithTestTimeout());
 
             tried.ParamName.ShouldBe("wait");
             tried.Message.ShouldContain("order:42");

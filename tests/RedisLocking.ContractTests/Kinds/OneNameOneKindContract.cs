@@ -13,12 +13,12 @@ public abstract class OneNameOneKindContract<TFixture>(TFixture fixture) : Provi
     [MemberData(nameof(HeldAsLocks.Mixed), MemberType = typeof(HeldAsLocks))]
     public async Task A_name_that_is_held_as_another_kind_is_unavailable(HeldAs held, HeldAs requested, string sentence)
     {
-        await using var holder = await Locks.Lock(held, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await Locks.Lock(held, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         foreach (var locks in new[] { Locks, OtherLocks })
         {
-            var now = await Should.ThrowAsync<LockUnavailableException>(() => locks.Lock(requested, "order:42").TryAcquireAsync().WithPatience());
-            var waited = await Should.ThrowAsync<LockUnavailableException>(() => locks.Lock(requested, "order:42").AcquireAsync(LongWait).WithPatience());
+            var now = await Should.ThrowAsync<LockUnavailableException>(() => locks.Lock(requested, "order:42").TryAcquireAsync().WithTestTimeout());
+            var waited = await Should.ThrowAsync<LockUnavailableException>(() => locks.Lock(requested, "order:42").AcquireAsync(LongWait).WithTestTimeout());
 
             now.Name.ShouldBe(new LockName("order:42"));
             now.Message.ShouldContain($"'order:42' {sentence}: a name stands for one kind of lock");
@@ -36,12 +36,12 @@ public abstract class OneNameOneKindContract<TFixture>(TFixture fixture) : Provi
     [InlineData(HeldAs.Permit, HeldAs.Writer)]
     public async Task Released_name_can_be_acquired_as_any_kind(HeldAs held, HeldAs requested)
     {
-        var holder = await Locks.Lock(held, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await Locks.Lock(held, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = OtherLocks.ConflictingLock(held, "order:42").AcquireAsync(LongWait).AsTask();
         await holder.DisposeAsync();
-        await (await waiting.WithPatience()).DisposeAsync();
+        await (await waiting.WithTestTimeout()).DisposeAsync();
 
-        await using var next = await OtherLocks.Lock(requested, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await OtherLocks.Lock(requested, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         next.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
     }

@@ -12,9 +12,9 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     [OfferedKinds]
     public async Task Release_invalidates_the_lease_immediately_and_MinHold_keeps_the_lock_held(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "report", AnHour).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Lock(kind, "report", AnHour).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await lease.DisposeAsync();
 
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("was released");
@@ -26,13 +26,13 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     [OfferedKinds]
     public async Task Waiter_in_another_process_acquires_the_lock_when_MinHold_elapses(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "report", Briefly).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Lock(kind, "report", Briefly).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = OtherLocks.ConflictingLock(kind, "report").AcquireAsync(LongWait).AsTask();
 
         await lease.DisposeAsync();
         await PassBriefAsync();
 
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         ShouldBeBriefAfter(next, lease.FencingToken);
     }
 
@@ -40,31 +40,31 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     [OfferedKinds]
     public async Task Lock_is_not_passed_to_a_local_waiter_before_MinHold_elapses(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "report", Briefly).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Lock(kind, "report", Briefly).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = Locks.ConflictingLock(kind, "report", Briefly).AcquireAsync(LongWait).AsTask();
 
         await lease.DisposeAsync();
         await PassBriefAsync();
 
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         ShouldBeBriefAfter(next, lease.FencingToken);
     }
 
     [TimedFact]
     public async Task Lease_held_longer_than_MinHold_frees_its_lock_on_release()
     {
-        var lease = await Locks.Mutex("report", Briefly).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Mutex("report", Briefly).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Provider.PassAsync(1.1 * Brief);
 
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await using var next = await Locks.Mutex("report").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await Locks.Mutex("report").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [Fact]
     public async Task Zero_MinHold_frees_the_lock_on_release()
     {
-        await Locks.Mutex("report", new() { MinHold = TimeSpan.Zero }).RunAsync((_, _) => Task.CompletedTask).WithPatience();
+        await Locks.Mutex("report", new() { MinHold = TimeSpan.Zero }).RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
 
         await ShouldBeFreeAsync(HeldAs.Mutex, "report");
     }
@@ -76,7 +76,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     {
         var report = Locks.Mutex("report", AnHour with { ReleaseInBackground = inBackground });
 
-        await Should.ThrowAsync<IOException>(() => report.RunAsync((_, _) => throw new IOException("The disk is full.")).WithPatience());
+        await Should.ThrowAsync<IOException>(() => report.RunAsync((_, _) => throw new IOException("The disk is full.")).WithTestTimeout());
 
         await ShouldBeHeldAsync(HeldAs.Mutex, "report");
     }
@@ -84,7 +84,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     [Fact]
     public async Task MinHold_can_be_longer_than_MaxHold()
     {
-        await Locks.Mutex("report", AnHour with { MaxHold = TimeSpan.FromMinutes(1) }).RunAsync((_, _) => Task.CompletedTask).WithPatience();
+        await Locks.Mutex("report", AnHour with { MaxHold = TimeSpan.FromMinutes(1) }).RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
 
         await ShouldBeHeldAsync(HeldAs.Mutex, "report");
     }
@@ -93,17 +93,17 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     public async Task MinHold_does_not_apply_to_a_lost_lease()
     {
         var maxHold = TimeSpan.FromSeconds(2);
-        var lease = await Locks.Mutex("report", AnHour with { MaxHold = maxHold }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Mutex("report", AnHour with { MaxHold = maxHold }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var releasing = ReleaseWhenLostAsync();
 
         await Provider.PassAsync(maxHold);
 
-        (await releasing.WithPatience()).ShouldBeFalse();
+        (await releasing.WithTestTimeout()).ShouldBeFalse();
         await ShouldBeFreeAsync(HeldAs.Mutex, "report");
 
         async Task<bool> ReleaseWhenLostAsync()
         {
-            await lease.Lost.CancelledAsync();
+            await lease.Lost.WaitForCancellationAsync();
             return await lease.ReleaseAsync();
         }
     }
@@ -117,7 +117,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
 
         var waiting = OtherLocks.Mutex("a").AcquireAsync(LongWait).AsTask();
         await PassBriefAsync();
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         ShouldBeBriefAfter(next, both.Parts[1].FencingToken);
     }
 
@@ -134,7 +134,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     [Fact]
     public async Task Each_of_multiple_locks_has_its_own_MinHold()
     {
-        await Locks.AllOf(Locks.Mutex("a", AnHour), Locks.Mutex("b")).RunAsync((_, _) => Task.CompletedTask).WithPatience();
+        await Locks.AllOf(Locks.Mutex("a", AnHour), Locks.Mutex("b")).RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
 
         await ShouldBeHeldAsync(HeldAs.Mutex, "a");
         await ShouldBeFreeAsync(HeldAs.Mutex, "b");
@@ -145,12 +145,12 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     [InlineData(true)]
     public async Task MinHold_does_not_apply_when_AllOf_fails_to_acquire_every_lock(bool waits)
     {
-        await using var held = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var held = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var acquiring = Locks.AllOf(Locks.Mutex("a", AnHour), Locks.Mutex("b", AnHour)).TryAcquireAsync(waits ? ShortWait : TimeSpan.Zero).AsTask();
 
         await Provider.PassAsync(waits ? ShortWait : TimeSpan.Zero);
 
-        (await acquiring.WithPatience()).ShouldBeNull();
+        (await acquiring.WithTestTimeout()).ShouldBeNull();
         await ShouldBeFreeAsync(HeldAs.Mutex, "a");
     }
 }

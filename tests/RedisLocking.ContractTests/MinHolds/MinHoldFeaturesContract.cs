@@ -15,7 +15,7 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
 
         var sent = 0;
         for (var attempt = 0; attempt < 5; attempt++)
-            await mails.TryRunAsync((_, _) => Task.FromResult(sent++)).WithPatience();
+            await mails.TryRunAsync((_, _) => Task.FromResult(sent++)).WithTestTimeout();
 
         sent.ShouldBe(3);
     }
@@ -23,9 +23,9 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     [Fact]
     public async Task MinHold_of_a_released_reader_blocks_writers_but_not_readers()
     {
-        await Locks.ReadLock("catalog", AnHour).RunAsync((_, _) => Task.CompletedTask).WithPatience();
+        await Locks.ReadLock("catalog", AnHour).RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
 
-        await OtherLocks.ReadLock("catalog").RunAsync((_, _) => Task.CompletedTask).WithPatience();
+        await OtherLocks.ReadLock("catalog").RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
 
         await ShouldBeHeldAsync(HeldAs.Reader, "catalog");
     }
@@ -34,25 +34,25 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     [OfferedKinds]
     public async Task Handle_released_by_another_process_is_invalid_and_MinHold_keeps_its_lock_held(HeldAs kind)
     {
-        var handle = await Locks.Lock(kind, "report", AnHour).TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
+        var handle = await Locks.Lock(kind, "report", AnHour).TryAcquireDetachedAsync(TimeSpan.Zero).WithTestTimeout();
         var detached = OtherLocks.Attach(new LeaseHandle(handle!.Value));
 
-        (await detached.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        (await detached.CheckAsync().WithPatience()).ShouldBeNull();
-        (await detached.RenewAsync().WithPatience()).ShouldBeFalse();
-        (await detached.ReleaseAsync().WithPatience()).ShouldBeFalse();
-        await Should.ThrowAsync<LockLostException>(() => detached.HoldAsync().WithPatience());
+        (await detached.CheckAsync().WithTestTimeout()).ShouldBeNull();
+        (await detached.RenewAsync().WithTestTimeout()).ShouldBeFalse();
+        (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
+        await Should.ThrowAsync<LockLostException>(() => detached.HoldAsync().WithTestTimeout());
         await ShouldBeHeldAsync(kind, "report");
     }
 
     [Fact]
     public async Task Lease_obtained_from_a_handle_applies_MinHold_only_to_the_locks_that_have_one()
     {
-        var lease = await Locks.AllOf(Locks.Mutex("a", AnHour), Locks.Mutex("b")).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var held = await OtherLocks.Attach(await lease.DetachAsync().WithPatience()).HoldAsync().WithPatience();
+        var lease = await Locks.AllOf(Locks.Mutex("a", AnHour), Locks.Mutex("b")).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var held = await OtherLocks.Attach(await lease.DetachAsync().WithTestTimeout()).HoldAsync().WithTestTimeout();
 
-        (await held.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await held.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         await ShouldBeHeldAsync(HeldAs.Mutex, "a");
         await ShouldBeFreeAsync(HeldAs.Mutex, "b");
@@ -63,14 +63,14 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     [InlineData(HeldAs.Permit)]
     public async Task MinHold_of_a_handle_is_measured_from_the_acquisition(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "report", AnHour).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Lock(kind, "report", AnHour).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Provider.PassAsync(ShortWait);
-        var detached = OtherLocks.Attach(await lease.DetachAsync().WithPatience());
+        var detached = OtherLocks.Attach(await lease.DetachAsync().WithTestTimeout());
         await Provider.PassAsync(ShortWait);
 
-        await detached.ReleaseAsync().WithPatience();
+        await detached.ReleaseAsync().WithTestTimeout();
 
-        var remainder = (await Administration.FindAsync("report").WithPatience()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
+        var remainder = (await Administration.FindAsync("report").WithTestTimeout()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
         remainder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(55), AnHour.MinHold!.Value - (1.9 * ShortWait));
     }
 
@@ -79,12 +79,12 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     [InlineData(HeldAs.Permit)]
     public async Task Handle_released_after_MinHold_frees_its_lock(HeldAs kind)
     {
-        var handle = await Locks.Lock(kind, "report", Briefly).TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
+        var handle = await Locks.Lock(kind, "report", Briefly).TryAcquireDetachedAsync(TimeSpan.Zero).WithTestTimeout();
         await Provider.PassAsync(1.1 * Brief);
 
-        (await OtherLocks.Attach(handle!).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await OtherLocks.Attach(handle!).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await using var next = await Locks.Lock(kind, "report").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await Locks.Lock(kind, "report").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [TimedFact]
@@ -92,11 +92,11 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     {
         var detached = OtherLocks.Attach((await AcquireBothLateAsync(Briefly, locks => locks.TryAcquireDetachedAsync(LongWait)))!);
 
-        await detached.ReleaseAsync().WithPatience();
+        await detached.ReleaseAsync().WithTestTimeout();
 
         var waiting = OtherLocks.Mutex("a").AcquireAsync(LongWait).AsTask();
         await PassBriefAsync();
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
 
         // The handle stores the time that remained when it was created.
         TimeSpan.FromMicroseconds(next.FencingToken.Value - detached.FencingToken.Value).ShouldBeGreaterThan(Brief / 2);
@@ -105,8 +105,8 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     [TimedFact]
     public async Task Handle_that_is_never_released_expires_by_its_TTL_despite_MinHold()
     {
-        var lease = await Locks.Mutex("report", AnHour).AcquireAsync(TimeSpan.Zero).WithPatience();
-        await lease.DetachAsync(ShortWait).WithPatience();
+        var lease = await Locks.Mutex("report", AnHour).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await lease.DetachAsync(ShortWait).WithTestTimeout();
 
         await Provider.PassAsync(ShortWait);
 
@@ -118,25 +118,25 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     public async Task Administration_shows_the_MinHold_remainder_and_can_force_release_it(HeldAs kind)
     {
         await Locks.Lock(kind, "report", AnHour with { Owner = "night shift", MaxHold = TimeSpan.FromMinutes(1) })
-            .RunAsync((_, _) => Task.CompletedTask).WithPatience();
+            .RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
 
-        var remainder = (await OtherAdministration.FindAsync("report").WithPatience()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
+        var remainder = (await OtherAdministration.FindAsync("report").WithTestTimeout()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
         (remainder.Owner, remainder.ProcessId).ShouldBe(("night shift", Environment.ProcessId));
         remainder.LeaseId.ShouldContain("/released-");
         remainder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(55), AnHour.MinHold!.Value);
 
-        (await OtherAdministration.ForceReleaseAsync("report").WithPatience()).ShouldNotBeNull();
+        (await OtherAdministration.ForceReleaseAsync("report").WithTestTimeout()).ShouldNotBeNull();
         await ShouldBeFreeAsync(kind, "report");
     }
 
     [Fact]
     public async Task MinHold_rejects_upgrades_and_downgrades_and_the_lease_remains_valid()
     {
-        await using var reader = await Locks.ReadLock("a", AnHour).AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var writer = await Locks.WriteLock("b", AnHour).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var reader = await Locks.ReadLock("a", AnHour).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var writer = await Locks.WriteLock("b", AnHour).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await Should.ThrowAsync<NotSupportedException>(() => reader.TryUpgradeAsync(TimeSpan.Zero).WithPatience())).Message.ShouldContain("MinHold");
-        (await Should.ThrowAsync<NotSupportedException>(() => writer.DowngradeAsync().WithPatience())).Message.ShouldContain("MinHold");
+        (await Should.ThrowAsync<NotSupportedException>(() => reader.TryUpgradeAsync(TimeSpan.Zero).WithTestTimeout())).Message.ShouldContain("MinHold");
+        (await Should.ThrowAsync<NotSupportedException>(() => writer.DowngradeAsync().WithTestTimeout())).Message.ShouldContain("MinHold");
 
         reader.ThrowIfLost();
         writer.ThrowIfLost();

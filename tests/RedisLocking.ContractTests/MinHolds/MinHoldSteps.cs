@@ -32,20 +32,20 @@ public abstract class MinHoldSteps(ProviderFixture fixture) : ProviderContract(f
     /// <summary>Acquires the mutexes "a" and "b" together. The caller holds "a" for longer than <see cref="Brief"/> before it acquires "b".</summary>
     protected async Task<T> AcquireBothLateAsync<T>(LeaseOptions firstOptions, Func<IDistributedLock, ValueTask<T>> acquire)
     {
-        var second = await OutsideOfTheFlow.RunAsync(() => OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience());
+        var second = await SeparateAsyncFlow.RunAsync(() => OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
         var both = acquire(Locks.AllOf(Locks.Mutex("a", firstOptions), Locks.Mutex("b"))).AsTask();
         await Provider.PassAsync(2 * Brief);
         await second.DisposeAsync();
-        return await both.WithPatience();
+        return await both.WithTestTimeout();
     }
 
     protected async Task ShouldBeHeldAsync(HeldAs kind, LockName name)
     {
-        (await Locks.ConflictingLock(kind, name).TryAcquireAsync().WithPatience()).ShouldBeNull();
-        (await OtherLocks.ConflictingLock(kind, name).TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.ConflictingLock(kind, name).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        (await OtherLocks.ConflictingLock(kind, name).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     /// <summary>Asserts that the lock is free. It waits, for far less than an hour, because a quorum might still be releasing on its last server.</summary>
     protected async Task ShouldBeFreeAsync(HeldAs kind, LockName name) =>
-        await (await OtherLocks.ConflictingLock(kind, name).AcquireAsync(LongWait).WithPatience()).DisposeAsync();
+        await (await OtherLocks.ConflictingLock(kind, name).AcquireAsync(LongWait).WithTestTimeout()).DisposeAsync();
 }

@@ -12,10 +12,10 @@ public abstract partial class AllOfContract<TFixture>
     [InlineData("c")]
     public async Task AllOf_keeps_no_lock_when_one_is_held_and_the_conflict_identifies_it(string held)
     {
-        await using var holder = await OtherLocks.Mutex(held).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await OtherLocks.Mutex(held).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await Locks.AllOf("c", "a", "b").TryAcquireAsync().WithPatience()).ShouldBeNull();
-        var conflict = await Should.ThrowAsync<LockConflictException>(() => Locks.AllOf("c", "a", "b").AcquireAsync(TimeSpan.Zero).WithPatience());
+        (await Locks.AllOf("c", "a", "b").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        var conflict = await Should.ThrowAsync<LockConflictException>(() => Locks.AllOf("c", "a", "b").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
 
         conflict.Name.ShouldBe(new LockName(held));
         conflict.RetryAfter.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromTicks(1), TimeSpan.FromSeconds(1));
@@ -30,7 +30,7 @@ public abstract partial class AllOfContract<TFixture>
             using var start = new Barrier(2);
             var leases = await Task.WhenAll(
                 Task.Run(() => TryAcquireAllAsync(Locks, "a", "b", "c")),
-                Task.Run(() => TryAcquireAllAsync(OtherLocks, "c", "b", "a"))).WithPatience();
+                Task.Run(() => TryAcquireAllAsync(OtherLocks, "c", "b", "a"))).WithTestTimeout();
 
             await leases.OfType<ILockLease>().ShouldHaveSingleItem().DisposeAsync();
 

@@ -21,10 +21,10 @@ public abstract partial class AllOfContract<TFixture>
     [Fact]
     public async Task AllOf_acquires_1000_locks()
     {
-        await using var lease = await Locks.AllOf(Many(1000)).AcquireAsync(TimeSpan.Zero).AsTask().WaitAsync(Patience.ForWork);
+        await using var lease = await Locks.AllOf(Many(1000)).AcquireAsync(TimeSpan.Zero).AsTask().WaitAsync(TestTimeouts.LongOperation);
 
         lease.Parts.Count.ShouldBe(1000);
-        (await lease.ReleaseAsync().AsTask().WaitAsync(Patience.ForWork)).ShouldBeTrue();
+        (await lease.ReleaseAsync().AsTask().WaitAsync(TestTimeouts.LongOperation)).ShouldBeTrue();
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public abstract partial class AllOfContract<TFixture>
     [Fact]
     public async Task AllOf_rejects_a_negative_wait()
     {
-        var exception = await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromTicks(-1)).WithPatience());
+        var exception = await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromTicks(-1)).WithTestTimeout());
 
         exception.ParamName.ShouldBe("wait");
     }

@@ -9,15 +9,15 @@ public abstract partial class AllOfContract<TFixture>
     [InlineData("b", "a")]
     public async Task AllOf_acquires_all_locks_regardless_of_the_order_in_which_they_become_free(string first, string last)
     {
-        var early = await OtherLocks.Mutex(first).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var late = await OtherLocks.Mutex(last).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var early = await OtherLocks.Mutex(first).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var late = await OtherLocks.Mutex(last).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = Locks.AllOf("b", "a").AcquireAsync(LongWait).AsTask();
 
         await early.DisposeAsync();
         waiting.IsCompleted.ShouldBeFalse();
         await late.DisposeAsync();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease.Parts.Select(part => part.Name.Value).ShouldBe(["b", "a"]);
         lease.ThrowIfLost();
     }
@@ -25,12 +25,12 @@ public abstract partial class AllOfContract<TFixture>
     [TimedFact]
     public async Task AllOf_that_times_out_keeps_no_lock_and_the_conflict_identifies_the_held_one()
     {
-        await using var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = Locks.AllOf("c", "b", "a").AcquireAsync(ShortWait).AsTask();
 
         await Provider.PassAsync(ShortWait);
 
-        var conflict = await Should.ThrowAsync<LockConflictException>(() => waiting.WithPatience());
+        var conflict = await Should.ThrowAsync<LockConflictException>(() => waiting.WithTestTimeout());
         conflict.Name.ShouldBe(new LockName("b"));
         conflict.Message.ShouldContain("waited 0.3 s");
         await Provider.ShouldBeFreeAsync(["a", "c"]);
@@ -40,13 +40,13 @@ public abstract partial class AllOfContract<TFixture>
     public async Task Canceled_AllOf_keeps_no_lock()
     {
         using var cancellation = new CancellationTokenSource();
-        await using var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = Locks.AllOf("c", "b", "a").TryAcquireAsync(LongWait, cancellation.Token).AsTask();
         await Provider.UntilHeldAsync("a");
 
         await cancellation.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
         await Provider.ShouldBeFreeAsync(["a", "c"]);
     }
 
@@ -56,7 +56,7 @@ public abstract partial class AllOfContract<TFixture>
         var inside = 0;
         string[][] orders = [["a", "b", "c"], ["c", "b", "a"], ["b", "c", "a"], ["c", "a"]];
 
-        await Task.WhenAll(Enumerable.Range(0, 12).Select(worker => Task.Run(() => WorkAsync(worker)))).WithPatience();
+        await Task.WhenAll(Enumerable.Range(0, 12).Select(worker => Task.Run(() => WorkAsync(worker)))).WithTestTimeout();
 
         async Task WorkAsync(int worker)
         {
@@ -80,7 +80,7 @@ public abstract partial class AllOfContract<TFixture>
         var cancelled = new CancellationToken(canceled: true);
 
         await Should.ThrowAsync<OperationCanceledException>(
-            () => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromMilliseconds(wait), cancelled).WithPatience());
+            () => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromMilliseconds(wait), cancelled).WithTestTimeout());
 
         await Provider.ShouldBeFreeAsync(["a", "b"]);
     }

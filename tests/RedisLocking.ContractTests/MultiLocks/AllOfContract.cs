@@ -10,7 +10,7 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
     [Fact]
     public async Task AllOf_holds_all_locks_with_one_lease_that_has_the_name_of_the_first()
     {
-        await using var lease = (await Locks.AllOf("b", "a", "c").TryAcquireAsync().WithPatience()).ShouldNotBeNull();
+        await using var lease = (await Locks.AllOf("b", "a", "c").TryAcquireAsync().WithTestTimeout()).ShouldNotBeNull();
 
         lease.Name.ShouldBe(new LockName("b"));
         lease.Parts.Select(part => part.Name.Value).ShouldBe(["b", "a", "c"]);
@@ -19,23 +19,23 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
         lease.ThrowIfLost();
         foreach (var name in Three)
-            (await OtherLocks.Mutex(name).TryAcquireAsync().WithPatience()).ShouldBeNull();
+            (await OtherLocks.Mutex(name).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Releasing_a_composite_lease_frees_all_locks_and_is_idempotent()
     {
-        var lease = await Locks.AllOf("b", "a").AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await using var next = await OtherLocks.AllOf("a", "b").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.AllOf("b", "a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        await using var next = await OtherLocks.AllOf("a", "b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await lease.DisposeAsync();
 
         next.ThrowIfLost();
         next.Parts[0].FencingToken.ShouldBeGreaterThan(lease.Parts[1].FencingToken);
         next.Parts[1].FencingToken.ShouldBeGreaterThan(lease.Parts[0].FencingToken);
-        (await Locks.Mutex("a").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.Mutex("a").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         Should.Throw<LockLostException>(lease.ThrowIfLost);
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
     }
@@ -44,25 +44,25 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
     public async Task Composite_lease_is_lost_with_any_of_its_locks_and_releases_the_others()
     {
         var maxHold = TimeSpan.FromSeconds(2);
-        var lease = await Locks.AllOf(Locks.Mutex("a"), Locks.Mutex("b", new LeaseOptions { MaxHold = maxHold })).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var notified = lease.Lost.CancelledAsync();
+        var lease = await Locks.AllOf(Locks.Mutex("a"), Locks.Mutex("b", new LeaseOptions { MaxHold = maxHold })).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var notified = lease.Lost.WaitForCancellationAsync();
 
         await Provider.PassAsync(maxHold);
 
         await notified;
         Should.Throw<LockLostException>(lease.ThrowIfLost).Name.ShouldBe(new LockName("b"));
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
-        await using var next = await OtherLocks.AllOf("a", "b").AcquireAsync(LongWait).WithPatience();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
+        await using var next = await OtherLocks.AllOf("a", "b").AcquireAsync(LongWait).WithTestTimeout();
     }
 
     [Fact]
     public async Task AllOf_with_one_lock_behaves_like_that_lock()
     {
-        await using var lease = await Locks.AllOf("a").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await Locks.AllOf("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         lease.Name.ShouldBe(new LockName("a"));
         lease.Parts.ShouldBeEmpty();
-        (await OtherLocks.Mutex("a").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await OtherLocks.Mutex("a").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
     {
         var pair = Locks.AllOf("b", "c");
 
-        await using var lease = await Locks.AllOf(Locks.Mutex("d"), pair, Locks.Mutex("a")).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await Locks.AllOf(Locks.Mutex("d"), pair, Locks.Mutex("a")).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         lease.Parts.Select(part => part.Name.Value).ShouldBe(["d", "b", "c", "a"]);
     }
@@ -79,16 +79,16 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
     public async Task Disposed_provider_rejects_AllOf_and_notifies_its_holder()
     {
         var before = Locks.AllOf("a", "b");
-        var lease = await Locks.AllOf("c", "d").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var lost = lease.Lost.CancelledAsync();
+        var lease = await Locks.AllOf("c", "d").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lost = lease.Lost.WaitForCancellationAsync();
 
         var disposing = Provider.DisposeLocksAsync().AsTask();
 
         await lost;
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await disposing.WithPatience();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        await disposing.WithTestTimeout();
         Should.Throw<ObjectDisposedException>(() => Locks.AllOf("a", "b"));
-        await Should.ThrowAsync<ObjectDisposedException>(() => before.TryAcquireAsync().WithPatience());
-        await Should.ThrowAsync<ObjectDisposedException>(() => before.AcquireAsync(LongWait).WithPatience());
+        await Should.ThrowAsync<ObjectDisposedException>(() => before.TryAcquireAsync().WithTestTimeout());
+        await Should.ThrowAsync<ObjectDisposedException>(() => before.AcquireAsync(LongWait).WithTestTimeout());
     }
 }

@@ -11,24 +11,24 @@ public abstract class AllOfKindsContract<TFixture>(TFixture fixture) : ProviderC
     public async Task AllOf_acquires_locks_of_all_kinds_together()
     {
         await using (await Locks.AllOf(Locks.ReadLock("catalog"), Locks.WriteLock("prices"), Locks.Semaphore("smtp", 2), Locks.Mutex("order:42"))
-            .AcquireAsync(TimeSpan.Zero).WithPatience())
+            .AcquireAsync(TimeSpan.Zero).WithTestTimeout())
         {
-            await using var reader = await OtherLocks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
-            await using var permit = await OtherLocks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithPatience();
-            (await OtherLocks.ReadLock("prices").TryAcquireAsync().WithPatience()).ShouldBeNull();
-            (await OtherLocks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
-            (await OtherLocks.Semaphore("smtp", 2).TryAcquireAsync().WithPatience()).ShouldBeNull();
+            await using var reader = await OtherLocks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+            await using var permit = await OtherLocks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+            (await OtherLocks.ReadLock("prices").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+            (await OtherLocks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+            (await OtherLocks.Semaphore("smtp", 2).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         }
 
-        await using var writer = await OtherLocks.AllOf(OtherLocks.WriteLock("catalog"), OtherLocks.WriteLock("prices")).AcquireAsync(LongWait).WithPatience();
+        await using var writer = await OtherLocks.AllOf(OtherLocks.WriteLock("catalog"), OtherLocks.WriteLock("prices")).AcquireAsync(LongWait).WithTestTimeout();
     }
 
     [Fact]
     public async Task AllOf_keeps_no_lock_when_one_is_held_as_another_kind()
     {
-        await using var holder = await OtherLocks.Semaphore("b", 2).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await OtherLocks.Semaphore("b", 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var unavailable = await Should.ThrowAsync<LockUnavailableException>(() => Locks.AllOf("a", "b", "c").AcquireAsync(LongWait).WithPatience());
+        var unavailable = await Should.ThrowAsync<LockUnavailableException>(() => Locks.AllOf("a", "b", "c").AcquireAsync(LongWait).WithTestTimeout());
 
         unavailable.Name.ShouldBe(new LockName("b"));
         await Provider.ShouldBeFreeAsync(["a", "c"]);
@@ -37,14 +37,14 @@ public abstract class AllOfKindsContract<TFixture>(TFixture fixture) : ProviderC
     [Fact]
     public async Task AllOf_that_fails_partway_keeps_no_lock()
     {
-        var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = Locks.AllOf("c", "b", "a").AcquireAsync(LongWait).AsTask();
         await Provider.UntilHeldAsync("a");
-        await using var otherKind = await OtherLocks.Semaphore("c", 2).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var otherKind = await OtherLocks.Semaphore("c", 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await holder.DisposeAsync();
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience())).Name.ShouldBe(new LockName("c"));
+        (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout())).Name.ShouldBe(new LockName("c"));
         await Provider.ShouldBeFreeAsync(["a", "b"]);
     }
 

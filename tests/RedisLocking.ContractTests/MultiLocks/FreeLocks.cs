@@ -13,7 +13,7 @@ internal static class FreeLocks
     public static async Task ShouldBeFreeAsync(this TestedProvider provider, IEnumerable<string> names)
     {
         foreach (var name in names)
-            await (await provider.OtherLocks.Mutex(name).AcquireAsync(Wait).WithPatience()).DisposeAsync();
+            await (await provider.OtherLocks.Mutex(name).AcquireAsync(Wait).WithTestTimeout()).DisposeAsync();
     }
 
     public static Task UntilHeldAsync(this TestedProvider provider, LockName name) => Eventually.BecomesTrueAsync(

@@ -13,7 +13,7 @@ public abstract partial class MutexContract<TFixture>
         var counter = 0;
         var tokens = new List<FencingToken>();
 
-        await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => Task.Run(() => CountAsync(worker % 2 == 0 ? Locks : OtherLocks)))).WithPatience();
+        await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => Task.Run(() => CountAsync(worker % 2 == 0 ? Locks : OtherLocks)))).WithTestTimeout();
 
         counter.ShouldBe(Workers * RoundsEach);
         tokens.Count.ShouldBe(Workers * RoundsEach);
@@ -36,9 +36,9 @@ public abstract partial class MutexContract<TFixture>
     public async Task Exactly_one_concurrent_caller_acquires_the_mutex()
     {
         var leases = await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker =>
-            Task.Run(() => (worker % 2 == 0 ? Locks : OtherLocks).Mutex("register:alice").TryAcquireAsync().AsTask()))).WithPatience();
+            Task.Run(() => (worker % 2 == 0 ? Locks : OtherLocks).Mutex("register:alice").TryAcquireAsync().AsTask()))).WithTestTimeout();
 
         var granted = leases.OfType<ILockLease>().ShouldHaveSingleItem();
-        (await granted.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await granted.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 }

@@ -17,16 +17,16 @@ public abstract partial class MutexContract<TFixture>
     {
         var leases = new List<ILockLease>();
         foreach (var name in AwkwardNames)
-            leases.Add((await Locks.Mutex(name).TryAcquireAsync().WithPatience()).ShouldNotBeNull($"The lock named {Describe(name)} was held."));
+            leases.Add((await Locks.Mutex(name).TryAcquireAsync().WithTestTimeout()).ShouldNotBeNull($"The lock named {Describe(name)} was held."));
 
         foreach (var name in AwkwardNames)
-            (await OtherLocks.Mutex(name).TryAcquireAsync().WithPatience()).ShouldBeNull($"The lock named {Describe(name)} was not held.");
+            (await OtherLocks.Mutex(name).TryAcquireAsync().WithTestTimeout()).ShouldBeNull($"The lock named {Describe(name)} was not held.");
 
         foreach (var lease in leases)
-            (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue($"The lock named {Describe(lease.Name.Value)} was no longer held at its release.");
+            (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue($"The lock named {Describe(lease.Name.Value)} was no longer held at its release.");
 
         foreach (var name in AwkwardNames)
-            await (await OtherLocks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+            await (await OtherLocks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
     }
 
     private static string Describe(string name) =>

@@ -12,20 +12,20 @@ public abstract partial class MutexContract<TFixture>
         await mutex.RunAsync(async (lease, _) =>
         {
             lease.ThrowIfLost();
-            (await OutsideOfTheFlow.RunAsync(() => mutex.TryAcquireAsync().AsTask())).ShouldBeNull();
-        }).WithPatience();
+            (await SeparateAsyncFlow.RunAsync(() => mutex.TryAcquireAsync().AsTask())).ShouldBeNull();
+        }).WithTestTimeout();
 
-        (await mutex.TryRunAsync((_, _) => Task.CompletedTask).WithPatience()).ShouldBeTrue();
+        (await mutex.TryRunAsync((_, _) => Task.CompletedTask).WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
     public async Task Work_does_not_run_while_another_caller_holds_the_lock()
     {
-        await using var holder = await Locks.Mutex("nightly-report").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await Locks.Mutex("nightly-report").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var ran = false;
 
-        await Should.ThrowAsync<LockConflictException>(() => OtherLocks.Mutex("nightly-report").RunAsync(Work).WithPatience());
-        (await OtherLocks.Mutex("nightly-report").TryRunAsync(Work).WithPatience()).ShouldBeFalse();
+        await Should.ThrowAsync<LockConflictException>(() => OtherLocks.Mutex("nightly-report").RunAsync(Work).WithTestTimeout());
+        (await OtherLocks.Mutex("nightly-report").TryRunAsync(Work).WithTestTimeout()).ShouldBeFalse();
 
         ran.ShouldBeFalse();
 
@@ -40,12 +40,12 @@ public abstract partial class MutexContract<TFixture>
     public async Task RunAsync_with_a_wait_runs_the_work_after_the_lock_is_released()
     {
         var ran = false;
-        var holder = await Locks.Mutex("nightly-report").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await Locks.Mutex("nightly-report").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var running = Locks.Mutex("nightly-report").RunAsync(LongWait, (_, _) => Task.FromResult(ran = true));
         ran.ShouldBeFalse();
 
         await holder.DisposeAsync();
-        await running.WithPatience();
+        await running.WithTestTimeout();
 
         ran.ShouldBeTrue();
     }
@@ -55,19 +55,19 @@ public abstract partial class MutexContract<TFixture>
     {
         var mine = Locks.Mutex("nightly-report");
         var other = OtherLocks.Mutex("nightly-report");
-        (await mine.RunAsync((_, _) => Task.FromResult(42)).WithPatience()).ShouldBe(42);
+        (await mine.RunAsync((_, _) => Task.FromResult(42)).WithTestTimeout()).ShouldBe(42);
 
-        var holder = await mine.AcquireAsync(TimeSpan.Zero).WithPatience();
-        await Should.ThrowAsync<LockConflictException>(() => other.RunAsync((_, _) => Task.FromResult(42)).WithPatience());
+        var holder = await mine.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await Should.ThrowAsync<LockConflictException>(() => other.RunAsync((_, _) => Task.FromResult(42)).WithTestTimeout());
         var tooLate = other.TryRunAsync(ShortWait, (_, _) => Task.CompletedTask);
         await Provider.PassAsync(ShortWait);
-        (await tooLate.WithPatience()).ShouldBeFalse();
+        (await tooLate.WithTestTimeout()).ShouldBeFalse();
         var result = other.RunAsync(LongWait, (_, _) => Task.FromResult("done"));
         var ran = other.TryRunAsync(LongWait, (_, _) => Task.CompletedTask);
         await holder.DisposeAsync();
 
-        (await result.WithPatience()).ShouldBe("done");
-        (await ran.WithPatience()).ShouldBeTrue();
+        (await result.WithTestTimeout()).ShouldBe("done");
+        (await ran.WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -76,10 +76,10 @@ public abstract partial class MutexContract<TFixture>
         var mutex = Locks.Mutex("nightly-report");
 
         var thrown = await Should.ThrowAsync<InvalidDataException>(
-            () => mutex.RunAsync((_, _) => throw new InvalidDataException("of the work")).WithPatience());
+            () => mutex.RunAsync((_, _) => throw new InvalidDataException("of the work")).WithTestTimeout());
 
         thrown.Message.ShouldBe("of the work");
-        await using var lease = await mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [TimedFact]
@@ -91,11 +91,11 @@ public abstract partial class MutexContract<TFixture>
             started.SetResult();
             await Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
         });
-        await started.Task.WithPatience();
+        await started.Task.WithTestTimeout();
 
         await Provider.PassAsync(MaxHold);
 
-        var loss = await Should.ThrowAsync<LockLostException>(() => running.WithPatience());
+        var loss = await Should.ThrowAsync<LockLostException>(() => running.WithTestTimeout());
         loss.Name.ShouldBe(new LockName("nightly-report"));
         loss.InnerException.ShouldBeAssignableTo<OperationCanceledException>();
     }
@@ -106,10 +106,10 @@ public abstract partial class MutexContract<TFixture>
         var running = Locks.Mutex("nightly-report", new LeaseOptions { MaxHold = MaxHold }).RunAsync(async (lease, _) =>
         {
             await Provider.PassAsync(MaxHold);
-            await lease.Lost.CancelledAsync();
+            await lease.Lost.WaitForCancellationAsync();
         });
 
-        await Should.ThrowAsync<LockLostException>(() => running.WithPatience());
+        await Should.ThrowAsync<LockLostException>(() => running.WithTestTimeout());
     }
 
     [Fact]
@@ -124,8 +124,8 @@ public abstract partial class MutexContract<TFixture>
                 await cancellation.CancelAsync();
                 cancellationToken.ThrowIfCancellationRequested();
             },
-            cancellation.Token).WithPatience());
+            cancellation.Token).WithTestTimeout());
 
-        await using var lease = await mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 }

@@ -16,40 +16,40 @@ public abstract partial class MutexContract<TFixture>(TFixture fixture) : Provid
     public async Task Held_mutex_cannot_be_acquired_again_through_the_same_lock_object()
     {
         var mutex = Locks.Mutex("order:42");
-        await using var lease = await mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await mutex.TryAcquireAsync().WithPatience()).ShouldBeNull();
-        (await Locks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await mutex.TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        (await Locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Held_mutex_cannot_be_acquired_by_another_provider_until_it_is_released()
     {
-        var mine = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await OtherLocks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        var mine = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await OtherLocks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await mine.DisposeAsync();
 
-        await using var theirs = await OtherLocks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await Locks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        await using var theirs = await OtherLocks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await Locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Release_returns_true_and_frees_the_lock()
     {
-        var lease = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await using var again = await Locks.Mutex("order:42").TryAcquireAsync().WithPatience();
+        await using var again = await Locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout();
         again.ShouldNotBeNull();
     }
 
     [Fact]
     public async Task Concurrent_releases_of_a_lease_all_return_true()
     {
-        var lease = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var results = await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => Task.Run(() => lease.ReleaseAsync().AsTask()))).WithPatience();
+        var results = await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => Task.Run(() => lease.ReleaseAsync().AsTask()))).WithTestTimeout();
 
         results.ShouldAllBe(released => released);
     }
@@ -57,9 +57,9 @@ public abstract partial class MutexContract<TFixture>(TFixture fixture) : Provid
     [TimedFact]
     public async Task Release_does_not_signal_Lost_but_makes_ThrowIfLost_throw()
     {
-        var lease = await Locks.Mutex("order:42", new LeaseOptions { MaxHold = MaxHold }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Locks.Mutex("order:42", new LeaseOptions { MaxHold = MaxHold }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var lostBeforeRelease = lease.Lost;
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         await Provider.PassAsync(2 * MaxHold);
 
@@ -74,8 +74,8 @@ public abstract partial class MutexContract<TFixture>(TFixture fixture) : Provid
         var ids = new List<string>();
         for (var grant = 0; grant < 50; grant++)
         {
-            await using var mine = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-            await using var theirs = await OtherLocks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
+            await using var mine = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+            await using var theirs = await OtherLocks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
             ids.AddRange([mine.LeaseId, theirs.LeaseId]);
         }
 

@@ -25,7 +25,7 @@ public sealed class QuorumFixture : ProviderFixture
 
     public override async ValueTask InitializeAsync()
     {
-        var profile = VendorProfile.Chosen.HasSlots ? VendorProfile.Standalone : VendorProfile.Chosen;
+        var profile = VendorProfile.Selected.HasSlots ? VendorProfile.Standalone : VendorProfile.Selected;
         for (var server = 0; server < 3; server++)
             _servers.Add(await VendorRedis.StartAsync(profile));
     }

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.ContractTests.Providers;
 
 /// <summary>
-/// Supplies the Redis provider on the servers of <see cref="VendorProfile.Chosen"/>, with dedicated servers for each test class and a separate key
+/// Supplies the Redis provider on the servers of <see cref="VendorProfile.Selected"/>, with dedicated servers for each test class and a separate key
 /// prefix for each test.
 /// </summary>
 public class RedisFixture : ProviderFixture
@@ -14,7 +14,7 @@ public class RedisFixture : ProviderFixture
 
     public override Type ProviderType => typeof(RedisLockProvider);
 
-    protected virtual VendorProfile Profile => VendorProfile.Chosen;
+    protected virtual VendorProfile Profile => VendorProfile.Selected;
 
     public override async ValueTask InitializeAsync() => _server = await VendorRedis.StartAsync(Profile);
 
@@ -65,7 +65,7 @@ public class RedisFixture : ProviderFixture
 
         public override Task PassAsync(TimeSpan time)
         {
-            RunningTest.Needs(TestTier.System, "waits in real time (mark the test with [TimedFact] or [TimedTheory])");
+            RunningTest.RequireTier(TestTier.System, "waits in real time (mark the test with [TimedFact] or [TimedTheory])");
             return Task.Delay(time);
         }
 

@@ -12,7 +12,7 @@ public abstract partial class ReadWriteContract<TFixture>
         long latest = 0;
         var counter = 0;
 
-        await Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker)))).WithPatience();
+        await Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker)))).WithTestTimeout();
 
         counter.ShouldBe(workers / 4 * rounds);
 

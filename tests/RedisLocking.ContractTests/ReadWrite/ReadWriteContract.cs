@@ -14,42 +14,42 @@ public abstract partial class ReadWriteContract<TFixture>(TFixture fixture) : Pr
     {
         var readers = new List<ILockLease>();
         for (var reader = 0; reader < 16; reader++)
-            readers.Add(await (reader % 2 == 0 ? Locks : OtherLocks).ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience());
+            readers.Add(await (reader % 2 == 0 ? Locks : OtherLocks).ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
 
         readers.Select(reader => reader.LeaseId).ShouldBeUnique();
         readers.Select(reader => reader.FencingToken).ShouldBe(readers.Select(reader => reader.FencingToken).Distinct().Order());
         foreach (var reader in readers)
         {
             reader.ThrowIfLost();
-            (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         }
     }
 
     [Fact]
     public async Task Writer_holds_the_lock_exclusively()
     {
-        await using var writer = await Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var writer = await Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         foreach (var locks in new[] { Locks, OtherLocks })
         {
-            (await locks.ReadLock("catalog").TryAcquireAsync().WithPatience()).ShouldBeNull();
-            (await locks.WriteLock("catalog").TryAcquireAsync().WithPatience()).ShouldBeNull();
+            (await locks.ReadLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+            (await locks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         }
     }
 
     [Fact]
     public async Task Writer_cannot_acquire_the_lock_until_the_last_reader_releases_it()
     {
-        var first = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var last = await OtherLocks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var first = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var last = await OtherLocks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await Locks.WriteLock("catalog").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await first.DisposeAsync();
         await first.DisposeAsync();
-        (await Locks.WriteLock("catalog").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await last.DisposeAsync();
 
-        await using var writer = await Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var writer = await Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         writer.FencingToken.ShouldBeGreaterThan(last.FencingToken);
     }
 
@@ -57,16 +57,16 @@ public abstract partial class ReadWriteContract<TFixture>(TFixture fixture) : Pr
     public async Task Lost_read_lease_does_not_affect_other_readers()
     {
         var options = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) };
-        var lost = await Locks.ReadLock("catalog", options).AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var kept = await OtherLocks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var notified = lost.Lost.CancelledAsync();
+        var lost = await Locks.ReadLock("catalog", options).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var kept = await OtherLocks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var notified = lost.Lost.WaitForCancellationAsync();
 
         await Provider.PassAsync(TimeSpan.FromSeconds(2));
 
         await notified;
-        (await lost.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        (await lost.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         kept.ThrowIfLost();
         kept.Lost.IsCancellationRequested.ShouldBeFalse();
-        (await Locks.WriteLock("catalog").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 }

@@ -12,18 +12,18 @@ public abstract partial class UpgradeContract<TFixture>
         var writing = Locks.WriteLock("catalog").AcquireAsync(LongWait).AsTask();
         var behind = Locks.ReadLock("catalog").AcquireAsync(LongWait).AsTask();
 
-        var reader = await writer.DowngradeAsync().WithPatience();
+        var reader = await writer.DowngradeAsync().WithTestTimeout();
 
         reader.ShouldBeAssignableTo<IReadWriteLease>()!.Mode.ShouldBe(LockMode.Read);
         reader.LeaseId.ShouldNotBe(writer.LeaseId);
         reader.FencingToken.ShouldBeGreaterThan(writer.FencingToken);
-        foreach (var other in await Task.WhenAll(reading).WithPatience())
+        foreach (var other in await Task.WhenAll(reading).WithTestTimeout())
             await other.DisposeAsync();
         writing.IsCompleted.ShouldBeFalse();
         behind.IsCompleted.ShouldBeFalse();
         await reader.DisposeAsync();
-        await (await writing.WithPatience()).DisposeAsync();
-        await (await behind.WithPatience()).DisposeAsync();
+        await (await writing.WithTestTimeout()).DisposeAsync();
+        await (await behind.WithTestTimeout()).DisposeAsync();
     }
 
     [Fact]
@@ -31,17 +31,17 @@ public abstract partial class UpgradeContract<TFixture>
     {
         var writer = await WriteAsync(Locks);
         var lost = writer.Lost;
-        var reader = await writer.DowngradeAsync().WithPatience();
+        var reader = await writer.DowngradeAsync().WithTestTimeout();
 
-        (await writer.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await writer.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await writer.DisposeAsync();
 
         Should.Throw<LockLostException>(writer.ThrowIfLost).Message.ShouldContain("'catalog' was downgraded");
         lost.IsCancellationRequested.ShouldBeFalse();
         reader.ThrowIfLost();
         await (await ReadAsync(OtherLocks)).DisposeAsync();
-        (await OtherLocks.WriteLock("catalog").TryAcquireAsync().WithPatience()).ShouldBeNull();
-        (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await OtherLocks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -51,14 +51,14 @@ public abstract partial class UpgradeContract<TFixture>
         var tokens = new List<FencingToken> { lease.FencingToken };
         for (var round = 0; round < 20; round++)
         {
-            lease = await lease.UpgradeAsync(TimeSpan.Zero).WithPatience();
+            lease = await lease.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
             tokens.Add(lease.FencingToken);
-            lease = await lease.DowngradeAsync().WithPatience();
+            lease = await lease.DowngradeAsync().WithTestTimeout();
             tokens.Add(lease.FencingToken);
         }
 
         tokens.ShouldBe(tokens.Distinct().Order());
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await using var next = await OtherLocks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        await using var next = await OtherLocks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 }

@@ -9,13 +9,13 @@ public abstract partial class UpgradeContract<TFixture>
     {
         await using (var writer = await WriteAsync(Locks))
         {
-            (await Should.ThrowAsync<InvalidOperationException>(() => writer.TryUpgradeAsync(LongWait).WithPatience()))
+            (await Should.ThrowAsync<InvalidOperationException>(() => writer.TryUpgradeAsync(LongWait).WithTestTimeout()))
                 .Message.ShouldContain("'catalog' is already a write lease");
             writer.ThrowIfLost();
         }
 
         await using var reader = await ReadAsync(Locks);
-        (await Should.ThrowAsync<InvalidOperationException>(() => reader.DowngradeAsync().WithPatience()))
+        (await Should.ThrowAsync<InvalidOperationException>(() => reader.DowngradeAsync().WithTestTimeout()))
             .Message.ShouldContain("'catalog' is already a read lease");
         reader.ThrowIfLost();
     }
@@ -23,14 +23,14 @@ public abstract partial class UpgradeContract<TFixture>
     [Fact]
     public async Task Neither_a_mutex_nor_a_semaphore_can_be_upgraded_or_downgraded()
     {
-        await using var mutex = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var permit = await Locks.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var mutex = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var permit = await Locks.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         foreach (var lease in new[] { mutex, permit })
         {
-            (await Should.ThrowAsync<InvalidOperationException>(() => lease.UpgradeAsync(LongWait).WithPatience()))
+            (await Should.ThrowAsync<InvalidOperationException>(() => lease.UpgradeAsync(LongWait).WithTestTimeout()))
                 .Message.ShouldContain($"'{lease.Name}' cannot be upgraded");
-            (await Should.ThrowAsync<InvalidOperationException>(() => lease.DowngradeAsync().WithPatience()))
+            (await Should.ThrowAsync<InvalidOperationException>(() => lease.DowngradeAsync().WithTestTimeout()))
                 .Message.ShouldContain($"'{lease.Name}' cannot be downgraded");
             lease.ThrowIfLost();
         }
@@ -41,35 +41,35 @@ public abstract partial class UpgradeContract<TFixture>
     {
         var reader = await ReadAsync(Locks);
         await reader.DisposeAsync();
-        (await Should.ThrowAsync<LockLostException>(() => reader.UpgradeAsync(LongWait).WithPatience())).Name.ShouldBe(new LockName("catalog"));
+        (await Should.ThrowAsync<LockLostException>(() => reader.UpgradeAsync(LongWait).WithTestTimeout())).Name.ShouldBe(new LockName("catalog"));
 
         var writer = await WriteAsync(Locks);
         await writer.DisposeAsync();
-        await Should.ThrowAsync<LockLostException>(() => writer.DowngradeAsync().WithPatience());
+        await Should.ThrowAsync<LockLostException>(() => writer.DowngradeAsync().WithTestTimeout());
 
-        await using var next = await OtherLocks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await OtherLocks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [TimedFact]
     public async Task A_lost_lease_is_neither_upgraded_nor_downgraded()
     {
         var options = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(1) };
-        var reader = await Locks.ReadLock("catalog", options).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var writer = await Locks.WriteLock("prices", options).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var reader = await Locks.ReadLock("catalog", options).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var writer = await Locks.WriteLock("prices", options).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await Provider.PassAsync(TimeSpan.FromSeconds(1));
 
-        await Should.ThrowAsync<LockLostException>(() => reader.UpgradeAsync(LongWait).WithPatience());
-        await Should.ThrowAsync<LockLostException>(() => writer.DowngradeAsync().WithPatience());
+        await Should.ThrowAsync<LockLostException>(() => reader.UpgradeAsync(LongWait).WithTestTimeout());
+        await Should.ThrowAsync<LockLostException>(() => writer.DowngradeAsync().WithTestTimeout());
     }
 
     [Fact]
     public async Task An_upgraded_lease_is_not_upgraded_again()
     {
         var reader = await ReadAsync(Locks);
-        await using var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithPatience();
+        await using var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await Should.ThrowAsync<LockLostException>(() => reader.UpgradeAsync(TimeSpan.Zero).WithPatience())).Message.ShouldContain("upgraded");
+        (await Should.ThrowAsync<LockLostException>(() => reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout())).Message.ShouldContain("upgraded");
     }
 
     [Fact]
@@ -78,8 +78,8 @@ public abstract partial class UpgradeContract<TFixture>
         await using var reader = await ReadAsync(Locks);
         var cancelled = new CancellationToken(canceled: true);
 
-        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => reader.TryUpgradeAsync(TimeSpan.FromTicks(-1)).WithPatience())).ParamName.ShouldBe("wait");
-        await Should.ThrowAsync<OperationCanceledException>(() => reader.TryUpgradeAsync(TimeSpan.Zero, cancelled).WithPatience());
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => reader.TryUpgradeAsync(TimeSpan.FromTicks(-1)).WithTestTimeout())).ParamName.ShouldBe("wait");
+        await Should.ThrowAsync<OperationCanceledException>(() => reader.TryUpgradeAsync(TimeSpan.Zero, cancelled).WithTestTimeout());
 
         reader.ThrowIfLost();
         await using var other = await ReadAsync(OtherLocks);

@@ -18,10 +18,10 @@ public abstract partial class UpgradeContract<TFixture>
                 await writer.DisposeAsync();
             stop.ThrowIfCancellationRequested();
             return 42;
-        }).WithPatience();
+        }).WithTestTimeout();
 
         result.ShouldBe(42);
-        await using var next = await OtherLocks.AllOf(OtherLocks.WriteLock("catalog"), OtherLocks.Mutex("index")).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await OtherLocks.AllOf(OtherLocks.WriteLock("catalog"), OtherLocks.Mutex("index")).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [Fact]
@@ -31,10 +31,10 @@ public abstract partial class UpgradeContract<TFixture>
         {
             var again = await (await writer.DowngradeAsync(stop)).UpgradeAsync(TimeSpan.Zero, stop);
             await again.DowngradeAsync(stop);
-        }).WithPatience();
+        }).WithTestTimeout();
 
         ran.ShouldBeTrue();
-        await using var next = await OtherLocks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await OtherLocks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [Fact]
@@ -44,9 +44,9 @@ public abstract partial class UpgradeContract<TFixture>
         {
             await reader.UpgradeAsync(TimeSpan.Zero, stop);
             throw new InvalidDataException();
-        }).WithPatience());
+        }).WithTestTimeout());
 
-        await using var next = await OtherLocks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await OtherLocks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [Theory]
@@ -59,7 +59,7 @@ public abstract partial class UpgradeContract<TFixture>
             await using var writer = await GetReader(lease).UpgradeAsync(TimeSpan.Zero, stop);
             await Administration.ForceReleaseAsync("catalog", CancellationToken.None);
             await Task.Delay(Timeout.InfiniteTimeSpan, stop);
-        }).WithPatience());
+        }).WithTestTimeout());
 
         loss.InnerException.ShouldBeAssignableTo<OperationCanceledException>();
     }
@@ -74,7 +74,7 @@ public abstract partial class UpgradeContract<TFixture>
             await Administration.ForceReleaseAsync("catalog", CancellationToken.None);
             if (releasesWriter)
                 await writer.DisposeAsync();
-        }).WithPatience());
+        }).WithTestTimeout());
 
     [Fact]
     public Task A_nested_call_shares_the_lease_of_the_upgrade() => Locks.ReadLock("catalog").RunAsync(async (reader, stop) =>
@@ -84,16 +84,16 @@ public abstract partial class UpgradeContract<TFixture>
         var shared = await Locks.WriteLock("catalog", new() { ShareHeld = true }).RunAsync((lease, _) => Task.FromResult(lease.LeaseId), stop);
 
         shared.ShouldBe(writer.LeaseId);
-    }).WithPatience();
+    }).WithTestTimeout();
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Work_that_detaches_its_lease_returns_the_handle_which_keeps_the_lock(bool isComposite)
     {
-        var handle = await Catalog(isComposite).RunAsync((lease, stop) => lease.DetachAsync(cancellationToken: stop).AsTask()).WithPatience();
+        var handle = await Catalog(isComposite).RunAsync((lease, stop) => lease.DetachAsync(cancellationToken: stop).AsTask()).WithTestTimeout();
 
-        (await OtherLocks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await OtherLocks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     private static ILockLease GetReader(ILockLease lease) => lease.Parts is [_, var reader] ? reader : lease;

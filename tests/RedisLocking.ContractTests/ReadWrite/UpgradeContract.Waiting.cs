@@ -15,11 +15,11 @@ public abstract partial class UpgradeContract<TFixture>
 
         await other.DisposeAsync();
 
-        var upgraded = await upgrading.WithPatience();
+        var upgraded = await upgrading.WithTestTimeout();
         upgraded.FencingToken.ShouldBeGreaterThan(other.FencingToken);
         writing.IsCompleted.ShouldBeFalse();
         await upgraded.DisposeAsync();
-        await using var writer = await writing.WithPatience();
+        await using var writer = await writing.WithTestTimeout();
         writer.FencingToken.ShouldBeGreaterThan(upgraded.FencingToken);
     }
 
@@ -32,13 +32,13 @@ public abstract partial class UpgradeContract<TFixture>
         await UntilAnUpgradeWaitsAsync();
         var late = OtherLocks.ReadLock("catalog").AcquireAsync(LongWait).AsTask();
 
-        (await Locks.ReadLock("catalog").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.ReadLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await other.DisposeAsync();
 
-        var writer = await upgrading.WithPatience();
+        var writer = await upgrading.WithTestTimeout();
         late.IsCompleted.ShouldBeFalse();
         await writer.DisposeAsync();
-        await using var later = await late.WithPatience();
+        await using var later = await late.WithTestTimeout();
     }
 
     [Fact]
@@ -49,13 +49,13 @@ public abstract partial class UpgradeContract<TFixture>
         var upgrading = first.UpgradeAsync(LongWait).AsTask();
         await UntilAnUpgradeWaitsAsync();
 
-        (await second.TryUpgradeAsync(Timeout.InfiniteTimeSpan).WithPatience()).ShouldBeNull();
-        (await Should.ThrowAsync<LockConflictException>(() => second.UpgradeAsync(LongWait).WithPatience())).Name.ShouldBe(new LockName("catalog"));
+        (await second.TryUpgradeAsync(Timeout.InfiniteTimeSpan).WithTestTimeout()).ShouldBeNull();
+        (await Should.ThrowAsync<LockConflictException>(() => second.UpgradeAsync(LongWait).WithTestTimeout())).Name.ShouldBe(new LockName("catalog"));
 
         second.ThrowIfLost();
         upgrading.IsCompleted.ShouldBeFalse();
-        (await second.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await using var writer = await upgrading.WithPatience();
+        (await second.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        await using var writer = await upgrading.WithTestTimeout();
     }
 
     [Fact]
@@ -64,13 +64,13 @@ public abstract partial class UpgradeContract<TFixture>
         var reader = await ReadAsync(Locks);
         var other = await ReadAsync(OtherLocks);
 
-        (await reader.TryUpgradeAsync(TimeSpan.Zero).WithPatience()).ShouldBeNull();
-        await Should.ThrowAsync<LockConflictException>(() => reader.UpgradeAsync(TimeSpan.Zero).WithPatience());
+        (await reader.TryUpgradeAsync(TimeSpan.Zero).WithTestTimeout()).ShouldBeNull();
+        await Should.ThrowAsync<LockConflictException>(() => reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout());
 
         reader.ThrowIfLost();
         await other.DisposeAsync();
-        (await OtherLocks.WriteLock("catalog").TryAcquireAsync().WithPatience()).ShouldBeNull();
-        (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await OtherLocks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [TimedFact]
@@ -84,12 +84,12 @@ public abstract partial class UpgradeContract<TFixture>
 
         await Provider.PassAsync(ShortWait);
 
-        (await upgrading.WithPatience()).ShouldBeNull();
-        await using var late = await behind.WithPatience();
+        (await upgrading.WithTestTimeout()).ShouldBeNull();
+        await using var late = await behind.WithTestTimeout();
         reader.ThrowIfLost();
         other.ThrowIfLost();
-        (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        (await other.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await other.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -103,10 +103,10 @@ public abstract partial class UpgradeContract<TFixture>
 
         await cancellation.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithTestTimeout());
         reader.ThrowIfLost();
         await (await ReadAsync(OtherLocks)).DisposeAsync();
-        (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public abstract partial class UpgradeContract<TFixture>
             var other = await ReadAsync(OtherLocks);
             var upgrading = UpgradeAndLeaveAsync(reader, cancellation.Token);
 
-            await Task.WhenAll(Task.Run(cancellation.Cancel), Task.Run(() => other.DisposeAsync().AsTask()), upgrading).WithPatience();
+            await Task.WhenAll(Task.Run(cancellation.Cancel), Task.Run(() => other.DisposeAsync().AsTask()), upgrading).WithTestTimeout();
 
             await reader.DisposeAsync();
             await (await WriteAsync(Locks)).DisposeAsync();
@@ -146,9 +146,9 @@ public abstract partial class UpgradeContract<TFixture>
         var upgrading = reader.TryUpgradeAsync(LongWait).AsTask();
         await UntilAnUpgradeWaitsAsync();
 
-        (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await Should.ThrowAsync<LockLostException>(() => upgrading.WithPatience());
+        await Should.ThrowAsync<LockLostException>(() => upgrading.WithTestTimeout());
         await other.DisposeAsync();
         await (await WriteAsync(OtherLocks)).DisposeAsync();
     }
@@ -163,9 +163,9 @@ public abstract partial class UpgradeContract<TFixture>
 
         var disposing = Provider.DisposeLocksAsync().AsTask();
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => upgrading.WithPatience())).Name.ShouldBe(new LockName("catalog"));
+        (await Should.ThrowAsync<LockUnavailableException>(() => upgrading.WithTestTimeout())).Name.ShouldBe(new LockName("catalog"));
         await reader.DisposeAsync();
-        await disposing.WithPatience();
+        await disposing.WithTestTimeout();
     }
 
     private Task UntilAnUpgradeWaitsAsync() => Eventually.BecomesTrueAsync(

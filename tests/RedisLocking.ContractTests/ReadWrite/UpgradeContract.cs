@@ -15,7 +15,7 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
     {
         var reader = await ReadAsync(Locks);
 
-        await using var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithPatience();
+        await using var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
 
         writer.ShouldBeAssignableTo<IReadWriteLease>()!.Mode.ShouldBe(LockMode.Write);
         writer.Name.ShouldBe(new LockName("catalog"));
@@ -24,8 +24,8 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
         writer.ThrowIfLost();
         foreach (var locks in new[] { Locks, OtherLocks })
         {
-            (await locks.ReadLock("catalog").TryAcquireAsync().WithPatience()).ShouldBeNull();
-            (await locks.WriteLock("catalog").TryAcquireAsync().WithPatience()).ShouldBeNull();
+            (await locks.ReadLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+            (await locks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         }
     }
 
@@ -34,19 +34,19 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
     {
         var reader = await ReadAsync(Locks);
         var lost = reader.Lost;
-        var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithPatience();
+        var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await reader.DisposeAsync();
 
         Should.Throw<LockLostException>(reader.ThrowIfLost).Message.ShouldContain("'catalog' was upgraded");
         lost.IsCancellationRequested.ShouldBeFalse();
         writer.ThrowIfLost();
-        (await Locks.ReadLock("catalog").TryAcquireAsync().WithPatience()).ShouldBeNull();
-        (await writer.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await Locks.ReadLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        (await writer.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         lost.IsCancellationRequested.ShouldBeFalse();
-        await using var next = await OtherLocks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await OtherLocks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(writer.FencingToken);
     }
 
@@ -54,17 +54,17 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
     public async Task Upgraded_lease_is_lost_when_MaxHold_elapses()
     {
         var maxHold = TimeSpan.FromSeconds(2);
-        var reader = await Locks.ReadLock("catalog", new LeaseOptions { MaxHold = maxHold }).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithPatience();
-        var notified = writer.Lost.CancelledAsync();
+        var reader = await Locks.ReadLock("catalog", new LeaseOptions { MaxHold = maxHold }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
+        var notified = writer.Lost.WaitForCancellationAsync();
 
         await Provider.PassAsync(maxHold);
 
         await notified;
         Should.Throw<LockLostException>(writer.ThrowIfLost).Message.ShouldContain("MaxHold");
-        await using var next = await OtherLocks.ReadLock("catalog").AcquireAsync(LongWait).WithPatience();
-        (await writer.ReleaseAsync().WithPatience()).ShouldBeFalse();
-        (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        await using var next = await OtherLocks.ReadLock("catalog").AcquireAsync(LongWait).WithTestTimeout();
+        (await writer.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
+        (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [TimedFact]
@@ -73,7 +73,7 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
         const int workers = 12, rounds = 10;
         var counter = 0;
 
-        await Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker % 2 == 0 ? Locks : OtherLocks)))).WithPatience();
+        await Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker % 2 == 0 ? Locks : OtherLocks)))).WithTestTimeout();
 
         counter.ShouldBe(workers * rounds);
 
@@ -95,7 +95,7 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
         }
     }
 
-    private static async Task<ILockLease> ReadAsync(ILockProvider locks) => await locks.ReadLock("catalog").AcquireAsync(LongWait).WithPatience();
+    private static async Task<ILockLease> ReadAsync(ILockProvider locks) => await locks.ReadLock("catalog").AcquireAsync(LongWait).WithTestTimeout();
 
-    private static async Task<ILockLease> WriteAsync(ILockProvider locks) => await locks.WriteLock("catalog").AcquireAsync(LongWait).WithPatience();
+    private static async Task<ILockLease> WriteAsync(ILockProvider locks) => await locks.WriteLock("catalog").AcquireAsync(LongWait).WithTestTimeout();
 }

@@ -21,18 +21,18 @@ public abstract partial class SemaphoreContract<TFixture>
     [Fact]
     public async Task Semaphore_supports_a_million_permits()
     {
-        await using var lease = await Locks.Semaphore("smtp", 1_000_000).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await Locks.Semaphore("smtp", 1_000_000).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [Fact]
     public async Task Larger_semaphore_size_takes_effect_immediately()
     {
         await AcquirePermitsAsync(2, of: 2);
-        (await Locks.Semaphore("smtp", 2).TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.Semaphore("smtp", 2).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 
-        await using var third = await OtherLocks.Semaphore("smtp", 3).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var third = await OtherLocks.Semaphore("smtp", 3).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await Locks.Semaphore("smtp", 3).TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.Semaphore("smtp", 3).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
@@ -42,25 +42,25 @@ public abstract partial class SemaphoreContract<TFixture>
         var first = Locks.Semaphore("smtp", 2).AcquireAsync(LongWait).AsTask();
         var second = Locks.Semaphore("smtp", 4).AcquireAsync(LongWait).AsTask();
 
-        await using var earlier = await first.WithPatience();
-        await using var later = await second.WithPatience();
+        await using var earlier = await first.WithTestTimeout();
+        await using var later = await second.WithTestTimeout();
 
         earlier.FencingToken.ShouldBeLessThan(later.FencingToken);
-        (await Locks.Semaphore("smtp", 4).TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.Semaphore("smtp", 4).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Smaller_semaphore_size_evicts_no_holder_and_admits_no_caller_until_there_is_room()
     {
         var holders = await AcquirePermitsAsync(3, of: 3);
-        (await Locks.Semaphore("smtp", 1).TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.Semaphore("smtp", 1).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await holders[0].DisposeAsync();
-        (await OtherLocks.Semaphore("smtp", 1).TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await OtherLocks.Semaphore("smtp", 1).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await holders[1].DisposeAsync();
-        (await Locks.Semaphore("smtp", 1).TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.Semaphore("smtp", 1).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         holders[2].ThrowIfLost();
         await holders[2].DisposeAsync();
 
-        await using var next = await Locks.Semaphore("smtp", 1).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await Locks.Semaphore("smtp", 1).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 }

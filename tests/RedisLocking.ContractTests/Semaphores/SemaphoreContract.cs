@@ -13,11 +13,11 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
         var holders = await AcquirePermitsAsync(5, of: 5);
 
         foreach (var locks in new[] { Locks, OtherLocks })
-            (await locks.Semaphore("smtp", 5).TryAcquireAsync().WithPatience()).ShouldBeNull();
+            (await locks.Semaphore("smtp", 5).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 
         await holders[2].DisposeAsync();
-        await using var next = await OtherLocks.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await Locks.Semaphore("smtp", 5).TryAcquireAsync().WithPatience()).ShouldBeNull();
+        await using var next = await OtherLocks.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await Locks.Semaphore("smtp", 5).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         holders.Select(holder => holder.LeaseId).Append(next.LeaseId).ShouldBeUnique();
         holders.ShouldAllBe(holder => holder.FencingToken < next.FencingToken);
     }
@@ -28,11 +28,11 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
         var holders = await AcquirePermitsAsync(2, of: 2);
         await holders[0].DisposeAsync();
         await holders[0].DisposeAsync();
-        (await holders[0].ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await holders[0].ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await using var next = await Locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await Locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await Locks.Semaphore("smtp", 2).TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await Locks.Semaphore("smtp", 2).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
         var waiters = Enumerable.Range(0, 8).Select(WaitAndLeaveAsync).ToArray();
 
         await holders[1].DisposeAsync();
-        await Task.WhenAll(waiters).WithPatience();
+        await Task.WhenAll(waiters).WithTestTimeout();
 
         served.ShouldBe(Enumerable.Range(0, 8));
 
@@ -58,10 +58,10 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
     public async Task All_permits_are_free_after_the_last_holder_releases()
     {
         foreach (var holder in await AcquirePermitsAsync(100, of: 100))
-            (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         foreach (var holder in await AcquirePermitsAsync(100, of: 100))
-            (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
         const int permits = 3;
         int holders = 0, maxHolders = 0, grants = 0;
 
-        await Task.WhenAll(Enumerable.Range(0, 24).Select(worker => Task.Run(() => WorkAsync(worker % 2 == 0 ? Locks : OtherLocks)))).WithPatience();
+        await Task.WhenAll(Enumerable.Range(0, 24).Select(worker => Task.Run(() => WorkAsync(worker % 2 == 0 ? Locks : OtherLocks)))).WithTestTimeout();
 
         grants.ShouldBe(24 * 20);
         maxHolders.ShouldBeInRange(1, permits);
@@ -94,7 +94,7 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
     {
         var holders = new List<ILockLease>();
         for (var permit = 0; permit < permits; permit++)
-            holders.Add(await (permit % 2 == 0 ? Locks : OtherLocks).Semaphore("smtp", of).AcquireAsync(TimeSpan.Zero).WithPatience());
+            holders.Add(await (permit % 2 == 0 ? Locks : OtherLocks).Semaphore("smtp", of).AcquireAsync(TimeSpan.Zero).WithTestTimeout());
         return holders;
     }
 }

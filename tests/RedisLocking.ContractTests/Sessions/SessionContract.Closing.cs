@@ -9,10 +9,10 @@ public abstract partial class SessionContract<TFixture>
     {
         var session = await OpenAsync();
         var leases = await Task.WhenAll(
-            Enumerable.Range(0, 100).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
+            Enumerable.Range(0, 100).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithTestTimeout();
         var lost = leases[0].Lost;
 
-        (await session.CloseAsync().WithPatience()).ShouldBeTrue();
+        (await session.CloseAsync().WithTestTimeout()).ShouldBeTrue();
 
         await Eventually.BecomesTrueAsync(() => lost.IsCancellationRequested, "the holder is notified");
         foreach (var lease in leases)
@@ -24,7 +24,7 @@ public abstract partial class SessionContract<TFixture>
 
         for (var number = 0; number < leases.Length; number++)
         {
-            await using var next = await OtherLocks.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).WithPatience();
+            await using var next = await OtherLocks.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
             next.FencingToken.ShouldBeGreaterThan(leases[number].FencingToken);
         }
 
@@ -35,48 +35,48 @@ public abstract partial class SessionContract<TFixture>
     public async Task Release_returns_false_after_closing_the_session_released_the_lock()
     {
         var session = await OpenAsync();
-        var releasedInTime = await session.Mutex("order:1").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var stillInUse = await session.Mutex("order:2").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var releasedInTime = await session.Mutex("order:1").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var stillInUse = await session.Mutex("order:2").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await releasedInTime.DisposeAsync();
 
-        await session.CloseAsync().WithPatience();
+        await session.CloseAsync().WithTestTimeout();
 
-        await using var next = await OtherLocks.Mutex("order:2").AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await stillInUse.ReleaseAsync().WithPatience()).ShouldBeFalse();
-        (await stillInUse.ReleaseAsync().WithPatience()).ShouldBeFalse();
-        (await releasedInTime.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        (await next.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        await using var next = await OtherLocks.Mutex("order:2").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await stillInUse.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
+        (await stillInUse.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
+        (await releasedInTime.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await next.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [TimedFact]
     public async Task Closing_a_session_hands_off_its_locks_to_waiters()
     {
         var session = await OpenAsync();
-        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = OtherLocks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Provider.PassAsync(ShortWait);
 
         await session.DisposeAsync();
 
-        (await waiting.WithPatience()).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
+        (await waiting.WithTestTimeout()).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
     [TimedFact]
     public async Task Closing_a_session_fails_only_its_own_waiters()
     {
-        await using var holder = await OtherLocks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await OtherLocks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var session = await OpenAsync();
         var first = session.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Provider.PassAsync(ShortWait);
         var second = Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Provider.PassAsync(ShortWait);
 
-        (await session.CloseAsync().WithPatience()).ShouldBeTrue();
+        (await session.CloseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await Should.ThrowAsync<ObjectDisposedException>(() => first.WithPatience());
+        await Should.ThrowAsync<ObjectDisposedException>(() => first.WithTestTimeout());
         second.IsCompleted.ShouldBeFalse();
         await holder.DisposeAsync();
-        await using var next = await second.WithPatience();
+        await using var next = await second.WithTestTimeout();
     }
 
     [Fact]
@@ -85,14 +85,14 @@ public abstract partial class SessionContract<TFixture>
         var session = await OpenAsync();
         var mutex = session.Mutex("order:42");
 
-        (await session.CloseAsync().WithPatience()).ShouldBeTrue();
-        (await session.CloseAsync().WithPatience()).ShouldBeTrue();
+        (await session.CloseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await session.CloseAsync().WithTestTimeout()).ShouldBeTrue();
         await session.DisposeAsync();
 
         Should.Throw<ObjectDisposedException>(() => session.Mutex("order:42"));
-        await Should.ThrowAsync<ObjectDisposedException>(async () => await mutex.TryAcquireAsync().WithPatience());
-        await Should.ThrowAsync<ObjectDisposedException>(async () => await mutex.AcquireAsync(LongWait).WithPatience());
-        (await OtherLocks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldNotBeNull();
+        await Should.ThrowAsync<ObjectDisposedException>(async () => await mutex.TryAcquireAsync().WithTestTimeout());
+        await Should.ThrowAsync<ObjectDisposedException>(async () => await mutex.AcquireAsync(LongWait).WithTestTimeout());
+        (await OtherLocks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldNotBeNull();
     }
 
     [Fact]
@@ -103,20 +103,20 @@ public abstract partial class SessionContract<TFixture>
             var session = await OpenAsync();
             var names = Enumerable.Range(0, 50).Select(number => new LockName($"round:{round}:order:{number}")).ToArray();
             var acquires = names.Select(name => Task.Run(async () => await session.Mutex(name).AcquireAsync(LongWait))).ToArray();
-            await acquires[round].WithPatience();
+            await acquires[round].WithTestTimeout();
 
-            (await session.CloseAsync().WithPatience()).ShouldBeTrue();
+            (await session.CloseAsync().WithTestTimeout()).ShouldBeTrue();
 
             foreach (var acquire in acquires)
             {
-                if (await Task.WhenAny(acquire).WithPatience() is { IsFaulted: true })
+                if (await Task.WhenAny(acquire).WithTestTimeout() is { IsFaulted: true })
                     acquire.Exception!.InnerException.ShouldBeOfType<ObjectDisposedException>();
                 else
                     Should.Throw<LockLostException>((await acquire).ThrowIfLost);
             }
 
             foreach (var name in names)
-                await (await OtherLocks.Mutex(name).AcquireAsync(LongWait).WithPatience()).DisposeAsync();
+                await (await OtherLocks.Mutex(name).AcquireAsync(LongWait).WithTestTimeout()).DisposeAsync();
         }
     }
 
@@ -124,17 +124,17 @@ public abstract partial class SessionContract<TFixture>
     public async Task Disposing_the_provider_signals_Lost_on_its_sessions_and_fails_their_waiters()
     {
         var session = await OpenAsync();
-        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = session.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Provider.PassAsync(ShortWait);
 
         var disposing = Provider.DisposeLocksAsync().AsTask();
 
-        await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout());
         await Eventually.BecomesTrueAsync(() => session.Lost.IsCancellationRequested && lease.Lost.IsCancellationRequested, "the holder is notified");
         Should.Throw<ObjectDisposedException>(() => session.Mutex("order:43"));
-        (await session.CloseAsync().WithPatience()).ShouldBeTrue();
-        await disposing.WithPatience();
+        (await session.CloseAsync().WithTestTimeout()).ShouldBeTrue();
+        await disposing.WithTestTimeout();
         await Should.ThrowAsync<ObjectDisposedException>(async () => await Locks.OpenSessionAsync(LongTtl));
     }
 }

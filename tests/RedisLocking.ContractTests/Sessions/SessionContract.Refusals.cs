@@ -27,12 +27,12 @@ public abstract partial class SessionContract<TFixture>
     public async Task Session_lease_cannot_be_detached_and_remains_valid()
     {
         await using var session = await OpenAsync();
-        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         (await Should.ThrowAsync<NotSupportedException>(async () => await lease.DetachAsync())).Message.ShouldContain("session");
 
         lease.ThrowIfLost();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -49,9 +49,9 @@ public abstract partial class SessionContract<TFixture>
     public async Task Name_held_by_a_session_cannot_be_acquired_as_another_kind()
     {
         await using var session = await OpenAsync();
-        await using var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await Should.ThrowAsync<LockUnavailableException>(async () => await OtherLocks.ReadLock("order:42").TryAcquireAsync().WithPatience());
-        await Should.ThrowAsync<LockUnavailableException>(async () => await OtherLocks.Semaphore("order:42", 3).TryAcquireAsync().WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(async () => await OtherLocks.ReadLock("order:42").TryAcquireAsync().WithTestTimeout());
+        await Should.ThrowAsync<LockUnavailableException>(async () => await OtherLocks.Semaphore("order:42", 3).TryAcquireAsync().WithTestTimeout());
     }
 }

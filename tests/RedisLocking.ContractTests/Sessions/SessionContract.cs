@@ -19,14 +19,14 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
         session.Ttl.ShouldBe(LongTtl);
         session.Lost.IsCancellationRequested.ShouldBeFalse();
 
-        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         lease.Name.ShouldBe(new LockName("order:42"));
         lease.ThrowIfLost();
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("released");
 
-        await using var next = await OtherLocks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await OtherLocks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
@@ -39,9 +39,9 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
 
         foreach (var holder in new[] { session.Mutex("order:42"), other.Mutex("order:42"), Locks.Mutex("order:42"), OtherLocks.Mutex("order:42") })
         {
-            await using var lease = await holder.AcquireAsync(TimeSpan.Zero).WithPatience();
+            await using var lease = await holder.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
             foreach (var competitor in new[] { session.Mutex("order:42"), other.Mutex("order:42"), Locks.Mutex("order:42"), OtherLocks.Mutex("order:42") })
-                (await competitor.TryAcquireAsync().WithPatience()).ShouldBeNull();
+                (await competitor.TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
             lease.FencingToken.ShouldBeGreaterThan(last);
             last = lease.FencingToken;
         }
@@ -52,7 +52,7 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
     {
         await using var session = await OpenAsync();
         await using var other = await OpenAsync(OtherLocks);
-        var holder = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var last = holder.FencingToken;
 
         foreach (var next in new[] { other.Mutex("order:42"), Locks.Mutex("order:42"), session.Mutex("order:42") })
@@ -60,8 +60,8 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
             var waiting = next.AcquireAsync(LongWait).AsTask();
             await Provider.PassAsync(ShortWait);
             waiting.IsCompleted.ShouldBeFalse();
-            (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
-            holder = await waiting.WithPatience();
+            (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+            holder = await waiting.WithTestTimeout();
             holder.FencingToken.ShouldBeGreaterThan(last);
             last = holder.FencingToken;
         }
@@ -74,12 +74,12 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
     {
         await using var session = await OpenAsync();
         var leases = await Task.WhenAll(
-            Enumerable.Range(0, 100).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
+            Enumerable.Range(0, 100).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithTestTimeout();
 
-        (await leases[7].ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await leases[7].ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        (await OtherLocks.Mutex("order:7").TryAcquireAsync().WithPatience()).ShouldNotBeNull();
-        (await OtherLocks.Mutex("order:8").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await OtherLocks.Mutex("order:7").TryAcquireAsync().WithTestTimeout()).ShouldNotBeNull();
+        (await OtherLocks.Mutex("order:8").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         leases[8].ThrowIfLost();
     }
 
@@ -87,22 +87,22 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
     public async Task Administration_shows_a_session_lock_and_can_force_release_it_without_affecting_the_session()
     {
         await using var session = await OpenAsync();
-        var taken = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var kept = await session.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var taken = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var kept = await session.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var seen = (await OtherAdministration.FindAsync("order:42").WithPatience()).ShouldNotBeNull();
+        var seen = (await OtherAdministration.FindAsync("order:42").WithTestTimeout()).ShouldNotBeNull();
         seen.Type.ShouldBe(LockType.Mutex);
         var holder = seen.Holders.ShouldHaveSingleItem();
         holder.LeaseId.ShouldBe(taken.LeaseId);
         holder.ProcessId.ShouldBe(Environment.ProcessId);
         holder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromTicks(1), LongTtl);
-        (await OtherAdministration.ForceReleaseAsync("order:42").WithPatience()).ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(taken.FencingToken);
+        (await OtherAdministration.ForceReleaseAsync("order:42").WithTestTimeout()).ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(taken.FencingToken);
 
         await Eventually.BecomesTrueAsync(() => taken.Lost.IsCancellationRequested, "the holder is notified");
         kept.ThrowIfLost();
         session.Lost.IsCancellationRequested.ShouldBeFalse();
-        (await OtherLocks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldNotBeNull();
+        (await OtherLocks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldNotBeNull();
     }
 
-    private Task<ILockSession> OpenAsync(ILockProvider? locks = null) => (locks ?? Locks).OpenSessionAsync(LongTtl).AsTask().WithPatience();
+    private Task<ILockSession> OpenAsync(ILockProvider? locks = null) => (locks ?? Locks).OpenSessionAsync(LongTtl).AsTask().WithTestTimeout();
 }

@@ -24,33 +24,33 @@ public sealed class AddFenceTests
 
     [Theory]
     [MemberData(nameof(Providers))]
-    public void It_adds_the_same_tables_as_AddLockingTables(string provider) => ScriptOf<Blog>(provider).ShouldBe(ScriptOf<BlogWithTables>(provider));
+    public void AddFence_adds_the_same_tables_as_AddLockingTables(string provider) => GenerateScript<Blog>(provider).ShouldBe(GenerateScript<BlogWithTables>(provider));
 
     [Theory]
     [MemberData(nameof(Providers))]
-    public void The_history_of_the_migrations_does_not_get_them(string provider) =>
-        ScriptOf<Blog>(provider, context => context.GetService<IHistoryRepository>().GetCreateScript()).ShouldSatisfyAllConditions(
+    public void AddFence_does_not_add_its_tables_to_the_migrations_history_model(string provider) =>
+        GenerateScript<Blog>(provider, context => context.GetService<IHistoryRepository>().GetCreateScript()).ShouldSatisfyAllConditions(
             script => script.ShouldContain("__EFMigrationsHistory"), script => script.ShouldNotContain(SqlFence.DefaultTable));
 
     [Fact]
-    public void The_next_migration_creates_them() => ScriptOf<Blog>("SQLite", context => string.Join(' ', context.GetService<IMigrationsModelDiffer>()
+    public void Next_migration_creates_the_tables_of_AddFence() => GenerateScript<Blog>("SQLite", context => string.Join(' ', context.GetService<IMigrationsModelDiffer>()
         .GetDifferences(source: null, context.GetService<IDesignTimeModel>().Model.GetRelationalModel())
-        .OfType<CreateTableOperation>().Select(one => one.Name)))
+        .OfType<CreateTableOperation>().Select(operation => operation.Name)))
         .Split(' ').ShouldBe(["Authors", SqlFence.DefaultTable, SqlAnswerStore.DefaultTable], ignoreOrder: true);
 
     [Fact]
-    public void Tables_that_the_model_has_stay_as_they_are() =>
-        ScriptOf<BlogWithOtherNames>("SQLite").ShouldSatisfyAllConditions(
+    public void AddFence_preserves_tables_that_the_model_already_configures() =>
+        GenerateScript<BlogWithOtherNames>("SQLite").ShouldSatisfyAllConditions(
             script => script.ShouldContain("own_fences"), script => script.ShouldNotContain(SqlFence.DefaultTable));
 
     [Fact]
-    public async Task The_database_refuses_a_holder_that_was_overtaken_and_the_answers_stay_with_the_locks()
+    public async Task AddFence_rejects_a_superseded_holder_and_leaves_responses_in_the_lock_provider()
     {
         await using var connection = new SqliteConnection("Data Source=:memory:");
         await connection.OpenAsync();
         await using var site = new Site();
         await site.StartAsync(
-            builder => builder.AddFence<Blog>().Services.AddDbContext<Blog>(options => options.UseSqlite(connection).AmongMany()),
+            builder => builder.AddFence<Blog>().Services.AddDbContext<Blog>(options => options.UseSqlite(connection).IgnoreManyProviders()),
             app => app.MapPost("/authors/{name}", [Locked("author")] async (string name, Blog db) =>
             {
                 var isFirst = !await db.Authors.AnyAsync();
@@ -75,13 +75,13 @@ public sealed class AddFenceTests
     }
 
     [Fact]
-    public async Task Old_rows_are_removed()
+    public async Task AddFence_removes_old_fence_rows_in_the_background()
     {
         var folder = Directory.CreateTempSubdirectory("redis-locking-ef-");
         try
         {
             var builder = Host.CreateEmptyApplicationBuilder(new());
-            builder.AddFence<Blog>().Services.AddDbContext<Blog>(options => options.UseSqlite($"Data Source={folder}/blog.db;Pooling=false").AmongMany());
+            builder.AddFence<Blog>().Services.AddDbContext<Blog>(options => options.UseSqlite($"Data Source={folder}/blog.db;Pooling=false").IgnoreManyProviders());
             using var host = builder.Build();
             await using var scope = host.Services.CreateAsyncScope();
             var database = scope.ServiceProvider.GetRequiredService<Blog>().Database;
@@ -101,7 +101,7 @@ public sealed class AddFenceTests
     }
 
     [Fact]
-    public void It_does_not_pass_for_an_earlier_AddFencing()
+    public void AddFence_throws_after_a_previous_AddFencing_call()
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddFencing<Blog>();
@@ -109,11 +109,11 @@ public sealed class AddFenceTests
         Should.Throw<InvalidOperationException>(() => builder.AddFence<Blog>()).Message.ShouldContain("was called before");
     }
 
-    private static string ScriptOf<TContext>(string provider, Func<DbContext, string>? write = null)
+    private static string GenerateScript<TContext>(string provider, Func<DbContext, string>? write = null)
         where TContext : DbContext
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.AddFence<TContext>().Services.AddDbContext<TContext>(options => Options[provider](options.AmongMany()));
+        builder.AddFence<TContext>().Services.AddDbContext<TContext>(options => Options[provider](options.IgnoreManyProviders()));
         using var host = builder.Build();
         using var scope = host.Services.CreateScope();
         var context = scope.ServiceProvider.GetRequiredService<TContext>();

@@ -18,17 +18,17 @@ public sealed class BasketTests
     [InlineData("/command", "200 basket:g7", "200 basket:ada")]
     [InlineData("/favorite", "200 no lock", "200 favorite:ada:3")]
     [InlineData("/message", "200 no lock", "200 favorite:ada:3")]
-    public async Task The_caller_names_the_lock(string route, string ofGuest, string ofUser)
+    public async Task Lock_name_can_come_from_a_cookie_a_claim_or_a_custom_value(string route, string guestResponse, string userResponse)
     {
         await using var site = await StartAsync();
 
-        (await site.PostAsync(route, body: null, Guest)).ShouldBe(ofGuest);
-        (await site.PostAsync(route, body: null, Guest, Ada)).ShouldBe(ofUser);
+        (await site.PostAsync(route, body: null, Guest)).ShouldBe(guestResponse);
+        (await site.PostAsync(route, body: null, Guest, Ada)).ShouldBe(userResponse);
         (await site.PostAsync(route)).ShouldBe("200 no lock");
     }
 
     [Fact]
-    public async Task Outside_of_a_request_the_value_of_the_caller_is_missing()
+    public async Task Claim_placeholder_is_missing_outside_of_an_HTTP_request()
     {
         await using var site = await StartAsync();
         await using var scope = site.Services.CreateAsyncScope();
@@ -38,7 +38,7 @@ public sealed class BasketTests
     }
 
     [Fact]
-    public async Task A_large_body_of_unknown_length_reaches_the_handler_whole_and_under_its_lock()
+    public async Task Large_body_of_unknown_length_reaches_the_locked_handler_intact()
     {
         await using var site = await StartAsync();
         using var json = new StringContent($$"""{"note": "{{new string('n', 200_000)}}", "name": "tea"}""", Encoding.UTF8, "application/json");
@@ -48,7 +48,7 @@ public sealed class BasketTests
     }
 
     [Fact]
-    public async Task A_handler_that_takes_its_lease_still_answers_a_missing_value()
+    public async Task Handler_with_a_lease_parameter_still_responds_when_the_lock_value_is_missing()
     {
         await using var site = await StartAsync();
 
@@ -57,7 +57,7 @@ public sealed class BasketTests
     }
 
     [Fact]
-    public async Task A_client_without_a_key_is_served_and_reported_and_one_with_a_key_gets_a_replay()
+    public async Task Request_without_an_idempotency_key_is_logged_and_one_with_a_key_is_replayed()
     {
         await using var site = await StartAsync();
 
@@ -70,7 +70,7 @@ public sealed class BasketTests
     }
 
     [Fact]
-    public async Task A_form_with_a_key_may_be_large_and_one_that_cannot_be_read_reaches_the_application()
+    public async Task Large_or_malformed_form_reaches_an_idempotent_endpoint()
     {
         await using var site = await StartAsync();
         using var large = new FormUrlEncodedContent([new("key", "k"), new("note", new string('n', 2_000_000))]);

@@ -15,7 +15,7 @@ public sealed class AfterCommitTests(Databases databases) : LockedShopTest(datab
     [InlineData("fenced?ownTransaction=around", HttpStatusCode.InternalServerError, 100)]
     [InlineData("locked", HttpStatusCode.OK, 98)]
     [InlineData("locked?ownTransaction=inside", HttpStatusCode.InternalServerError, 100)]
-    public async Task The_work_sees_the_commit_and_may_write_or_it_is_refused(string path, HttpStatusCode status, int stock)
+    public async Task AfterCommit_callback_sees_the_commit_or_throws_in_an_application_managed_transaction(string path, HttpStatusCode status, int stock)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");

@@ -13,15 +13,15 @@ public sealed class SampleTests(Databases databases)
     [Tier.System]
     [InlineData(Provider.Sqlite, "Sqlite")]
     [InlineData(Provider.PostgreSql, "Postgres")]
-    public async Task It_registers_an_address_once_and_another_server_repeats_the_answer(Provider provider, string setting)
+    public async Task ExactlyOnce_sample_registers_an_address_once_and_another_instance_replays_the_response(Provider provider, string setting)
     {
         var database = await databases.NewAsync(provider);
         await using var sample = new WebApplicationFactory<Program>();
         using HttpClient first = Start(), second = Start();
 
-        var answers = await Task.WhenAll(Enumerable.Range(0, 5).Select(key => RegisterAsync(first, key)));
+        var results = await Task.WhenAll(Enumerable.Range(0, 5).Select(key => RegisterAsync(first, key)));
 
-        var created = answers.Index().Where(answer => answer.Item.Status != HttpStatusCode.Conflict).ShouldHaveSingleItem();
+        var created = results.Index().Where(result => result.Item.Status != HttpStatusCode.Conflict).ShouldHaveSingleItem();
         created.Item.Status.ShouldBe(HttpStatusCode.Created);
         (await RegisterAsync(second, created.Index)).ShouldBe(created.Item);
         (await second.GetStringAsync("/users")).ShouldBe("""[{"id":1,"email":"ann@example.com"}]""");
@@ -31,7 +31,7 @@ public sealed class SampleTests(Databases databases)
             .UseSetting("ConnectionStrings:Postgres", "")
             .UseSetting($"ConnectionStrings:{setting}", database.ConnectionString)
             .UseSetting("Logging:LogLevel:Default", "None")
-            .ConfigureServices(services => services.AddSingleton(typeof(IDbContextOptionsConfiguration<>), typeof(AmongMany<>)))).CreateClient();
+            .ConfigureServices(services => services.AddSingleton(typeof(IDbContextOptionsConfiguration<>), typeof(ManyProvidersConfiguration<>)))).CreateClient();
     }
 
     private static async Task<(HttpStatusCode Status, string Body)> RegisterAsync(HttpClient http, int key)
@@ -46,9 +46,9 @@ public sealed class SampleTests(Databases databases)
     }
 
     // The context of the sample is internal.
-    private sealed class AmongMany<TContext> : IDbContextOptionsConfiguration<TContext>
+    private sealed class ManyProvidersConfiguration<TContext> : IDbContextOptionsConfiguration<TContext>
         where TContext : DbContext
     {
-        public void Configure(IServiceProvider serviceProvider, DbContextOptionsBuilder optionsBuilder) => optionsBuilder.AmongMany();
+        public void Configure(IServiceProvider serviceProvider, DbContextOptionsBuilder optionsBuilder) => optionsBuilder.IgnoreManyProviders();
     }
 }

@@ -9,9 +9,9 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Commands;
 [Tier.Unit]
 public sealed class CommandRulesTests
 {
-    private const FenceSteps OfGuard = FenceSteps.CheckGuard | FenceSteps.RefuseBeside | FenceSteps.WarnOfSqlBeside | FenceSteps.CheckWrite;
-    private const FenceSteps OfOpenTransaction = FenceSteps.Depend | FenceSteps.Reopen | FenceSteps.LockRow | FenceSteps.ForgetHeld;
-    private const FenceSteps OfHiddenTransaction = FenceSteps.BeginTransaction | FenceSteps.LimitIdleTime | FenceSteps.WatchForCommit;
+    private const FenceSteps GuardSteps = FenceSteps.CheckGuard | FenceSteps.RejectOutsideFencedTransaction | FenceSteps.WarnOfSqlOutsideFencedTransaction | FenceSteps.CheckWrite;
+    private const FenceSteps OpenTransactionSteps = FenceSteps.Depend | FenceSteps.Reopen | FenceSteps.LockRow | FenceSteps.ForgetHeld;
+    private const FenceSteps HiddenTransactionSteps = FenceSteps.BeginTransaction | FenceSteps.LimitIdleTime | FenceSteps.WatchForCommit;
 
     private static readonly (CommandFacts Facts, FenceSteps Steps)[] All =
     [
@@ -22,12 +22,12 @@ public sealed class CommandRulesTests
            let facts = new CommandFacts(source, HasRawSql: (bits & 1) != 0)
            {
                IsGuarded = (bits & 2) != 0,
-               IsBesideHandler = (bits & 4) != 0,
+               IsOutsideFencedTransaction = (bits & 4) != 0,
                IsCovered = (bits & 8) != 0,
                HasLease = (bits & 16) != 0,
                HasLocks = (bits & 32) != 0,
                TransactionHasLocks = (bits & 64) != 0,
-               HasWriterBeside = (bits & 128) != 0,
+               HasOtherWriter = (bits & 128) != 0,
                Effect = effect,
                Transaction = transaction,
            }
@@ -35,78 +35,78 @@ public sealed class CommandRulesTests
     ];
 
     [Fact]
-    public void Every_step_is_taken_for_some_command() =>
+    public void Every_fence_step_applies_to_at_least_one_command() =>
         Enum.GetValues<FenceSteps>().Where(step => !All.Any(command => command.Steps.HasFlag(step))).ShouldBeEmpty();
 
     [Fact]
-    public void A_command_without_a_lease_or_a_guard_is_left_alone() => Check(
-        facts => facts is { IsGuarded: false, IsBesideHandler: false, HasLease: false, HasLocks: false, TransactionHasLocks: false },
-        steps => (steps & ~FenceSteps.ForgetPlace) == FenceSteps.None);
+    public void Command_without_a_lease_or_a_guard_is_not_fenced() => Check(
+        facts => facts is { IsGuarded: false, IsOutsideFencedTransaction: false, HasLease: false, HasLocks: false, TransactionHasLocks: false },
+        steps => (steps & ~FenceSteps.ForgetSchema) == FenceSteps.None);
 
     [Fact]
-    public void Every_command_of_a_guarded_transaction_notices_its_failure() =>
+    public void Every_command_in_a_guarded_transaction_checks_for_its_failure() =>
         Check(facts => facts.IsGuarded, steps => steps.HasFlag(FenceSteps.CheckGuard));
 
     [Fact]
-    public void What_may_write_in_a_guarded_transaction_is_checked() =>
+    public void Command_that_might_write_in_a_guarded_transaction_is_checked() =>
         Check(
-            facts => facts is { IsGuarded: true, IsBesideHandler: false } && (facts.HasRawSql || !IsQuery(facts)),
+            facts => facts is { IsGuarded: true, IsOutsideFencedTransaction: false } && (facts.HasRawSql || !IsQuery(facts)),
             steps => steps.HasFlag(FenceSteps.CheckWrite));
 
     [Fact]
-    public void A_second_context_beside_a_fenced_handler_may_only_query()
+    public void Second_context_outside_of_the_fenced_transaction_can_only_query()
     {
-        Check(facts => facts.IsBesideHandler && !IsQuery(facts), steps => steps.HasFlag(FenceSteps.RefuseBeside));
-        Check(facts => !facts.IsBesideHandler || IsQuery(facts), steps => !steps.HasFlag(FenceSteps.RefuseBeside));
+        Check(facts => facts.IsOutsideFencedTransaction && !IsQuery(facts), steps => steps.HasFlag(FenceSteps.RejectOutsideFencedTransaction));
+        Check(facts => !facts.IsOutsideFencedTransaction || IsQuery(facts), steps => !steps.HasFlag(FenceSteps.RejectOutsideFencedTransaction));
         Check(
-            facts => facts is { IsBesideHandler: true, IsGuarded: false, HasRawSql: true } && IsQuery(facts),
-            steps => steps.HasFlag(FenceSteps.WarnOfSqlBeside));
+            facts => facts is { IsOutsideFencedTransaction: true, IsGuarded: false, HasRawSql: true } && IsQuery(facts),
+            steps => steps.HasFlag(FenceSteps.WarnOfSqlOutsideFencedTransaction));
     }
 
     [Fact]
-    public void Nothing_is_claimed_for_a_setting_or_in_the_database_of_a_fenced_handler() =>
-        Check(facts => facts.IsCovered || facts.Effect is SqlEffect.Setting, steps => (steps & ~OfGuard & ~FenceSteps.ForgetPlace) == FenceSteps.None);
+    public void No_token_is_recorded_for_a_setting_or_in_the_database_of_a_fenced_handler() =>
+        Check(facts => facts.IsCovered || facts.Effect is SqlEffect.Setting, steps => (steps & ~GuardSteps & ~FenceSteps.ForgetSchema) == FenceSteps.None);
 
     [Fact]
-    public void Rows_are_read_and_written_only_after_a_claim()
+    public void Token_is_recorded_before_every_locked_read_and_write()
     {
-        Check(facts => IsLocked(facts) && MayWrite(facts), Claims);
-        Check(facts => IsLocked(facts) && facts.Effect is SqlEffect.Read, steps => Claims(steps) != steps.HasFlag(FenceSteps.LeaveToWriter));
-        Check(facts => !facts.HasWriterBeside, steps => !steps.HasFlag(FenceSteps.LeaveToWriter));
+        Check(facts => IsLocked(facts) && MayWrite(facts), RecordsToken);
+        Check(facts => IsLocked(facts) && facts.Effect is SqlEffect.Read, steps => RecordsToken(steps) != steps.HasFlag(FenceSteps.LeaveToWriter));
+        Check(facts => !facts.HasOtherWriter, steps => !steps.HasFlag(FenceSteps.LeaveToWriter));
     }
 
     [Fact]
-    public void A_write_commits_only_in_a_transaction_that_checks_the_rows() => Check(
+    public void Locked_write_commits_only_in_a_transaction_that_checks_the_fence_rows() => Check(
         facts => IsLocked(facts) && MayWrite(facts),
         steps => steps.HasFlag(FenceSteps.Depend) != steps.HasFlag(FenceSteps.BeginTransaction));
 
     [Fact]
-    public void The_rows_are_held_before_a_write_whose_commit_EF_may_not_see() => Check(
+    public void Fence_rows_are_locked_before_a_write_whose_commit_might_bypass_EF_Core() => Check(
         facts => IsLocked(facts) && facts is { Transaction: TransactionKind.HandedOut or TransactionKind.OfScope, Effect: >= SqlEffect.Write }
             or { Transaction: TransactionKind.OfContext, Effect: > SqlEffect.Write and not SqlEffect.First },
         steps => steps.HasFlag(FenceSteps.LockRow));
 
     [Fact]
-    public void A_paused_holder_blocks_nobody_before_a_commit_that_EF_sends() =>
+    public void Fence_rows_are_not_locked_before_a_commit_that_EF_Core_sends() =>
         Check(facts => facts is { Transaction: TransactionKind.OfContext, Effect: <= SqlEffect.Write }, steps => !steps.HasFlag(FenceSteps.LockRow));
 
     [Fact]
-    public void No_step_needs_a_transaction_that_is_not_there()
+    public void Transaction_steps_apply_only_to_the_matching_transaction_kind()
     {
-        Check(facts => facts.Transaction is TransactionKind.None, steps => (steps & OfOpenTransaction) == FenceSteps.None);
-        Check(facts => facts.Transaction is not TransactionKind.None, steps => (steps & (OfHiddenTransaction | FenceSteps.RecheckToken)) == FenceSteps.None);
-        Check(_ => true, steps => steps.HasFlag(FenceSteps.Depend) || (steps & OfOpenTransaction) == FenceSteps.None);
+        Check(facts => facts.Transaction is TransactionKind.None, steps => (steps & OpenTransactionSteps) == FenceSteps.None);
+        Check(facts => facts.Transaction is not TransactionKind.None, steps => (steps & (HiddenTransactionSteps | FenceSteps.RecheckToken)) == FenceSteps.None);
+        Check(_ => true, steps => steps.HasFlag(FenceSteps.Depend) || (steps & OpenTransactionSteps) == FenceSteps.None);
     }
 
     [Fact]
-    public void Only_a_write_gets_a_hidden_transaction_and_a_streamed_one_has_no_idle_limit()
+    public void Only_a_write_gets_a_hidden_transaction_and_a_streamed_write_has_no_idle_limit()
     {
-        Check(facts => !MayWrite(facts), steps => (steps & OfHiddenTransaction) == FenceSteps.None);
+        Check(facts => !MayWrite(facts), steps => (steps & HiddenTransactionSteps) == FenceSteps.None);
         Check(facts => facts.Source is CommandSource.LinqQuery or CommandSource.FromSqlQuery, steps => !steps.HasFlag(FenceSteps.LimitIdleTime));
     }
 
     [Fact]
-    public void A_write_that_is_not_fenced_is_reported()
+    public void Write_that_cannot_be_fenced_logs_a_warning()
     {
         Check(facts => IsLocked(facts) && facts.Effect is SqlEffect.Unguardable or SqlEffect.First, steps => steps.HasFlag(FenceSteps.WarnOfUnguardedSql));
         Check(
@@ -118,25 +118,25 @@ public sealed class CommandRulesTests
     }
 
     [Fact]
-    public void Only_a_read_under_a_lease_that_is_not_fenced_is_counted()
+    public void Only_reads_under_an_unfenced_lease_are_tracked()
     {
-        Check(facts => facts is { IsCovered: false, HasLease: true, HasLocks: false, Effect: SqlEffect.Read }, Counts);
-        Check(facts => facts.HasLocks || facts.Effect.Writes(), steps => !Counts(steps));
+        Check(facts => facts is { IsCovered: false, HasLease: true, HasLocks: false, Effect: SqlEffect.Read }, TracksRead);
+        Check(facts => facts.HasLocks || facts.Effect.Writes(), steps => !TracksRead(steps));
 
-        static bool Counts(FenceSteps steps) => steps.HasFlag(FenceSteps.NoteRead);
+        static bool TracksRead(FenceSteps steps) => steps.HasFlag(FenceSteps.TrackRead);
     }
 
     [Fact]
-    public void No_statement_of_ours_precedes_what_must_be_first_in_its_transaction() => Check(
+    public void No_fence_statement_precedes_a_statement_that_must_be_first_in_its_transaction() => Check(
         facts => facts is { Effect: SqlEffect.Setting } or { Effect: SqlEffect.First, Transaction: TransactionKind.OfContext },
-        steps => !Claims(steps) && !steps.HasFlag(FenceSteps.Reopen));
+        steps => !RecordsToken(steps) && !steps.HasFlag(FenceSteps.Reopen));
 
     [Fact]
-    public void Raw_SQL_that_can_choose_a_tenant_makes_the_next_command_look_again() => Check(
+    public void Raw_SQL_that_can_switch_tenants_makes_the_next_command_check_the_token_again() => Check(
         facts => facts is { Source: CommandSource.ExecuteSqlRaw or CommandSource.FromSqlQuery, Effect: not (SqlEffect.Read or SqlEffect.Write) },
-        steps => steps.HasFlag(FenceSteps.ForgetPlace));
+        steps => steps.HasFlag(FenceSteps.ForgetSchema));
 
-    private static bool Claims(FenceSteps steps) => (steps & (FenceSteps.RecordToken | FenceSteps.LockRow)) != FenceSteps.None;
+    private static bool RecordsToken(FenceSteps steps) => (steps & (FenceSteps.RecordToken | FenceSteps.LockRow)) != FenceSteps.None;
 
     private static bool MayWrite(CommandFacts facts) => facts.Effect is SqlEffect.Write or SqlEffect.RawQuery or SqlEffect.RawWrite;
 

@@ -7,7 +7,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 public abstract class ApplicationContract(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
     [Fact]
-    public async Task Twenty_purchases_at_once_leave_eighty_on_each_route()
+    public async Task Concurrent_purchases_lose_no_update_on_any_route()
     {
         using var http = await StartAsync();
 
@@ -16,16 +16,16 @@ public abstract class ApplicationContract(Databases databases, Provider provider
             await using var db = Database.NewShop();
             await db.Products.Where(product => product.Id == Id).ExecuteUpdateAsync(set => set.SetProperty(product => product.Stock, 100));
 
-            var answers = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => PostAsync(http, $"/{route}/{Id}", Guid.NewGuid())));
+            var results = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => PostAsync(http, $"/{route}/{Id}", Guid.NewGuid())));
 
-            answers.ShouldAllBe(answer => answer.Status == HttpStatusCode.OK, route);
-            answers.Distinct().Count().ShouldBe(20, route);
+            results.ShouldAllBe(result => result.Status == HttpStatusCode.OK, route);
+            results.Distinct().Count().ShouldBe(20, route);
             await StockShouldBeAsync(80);
         }
     }
 
     [Fact]
-    public async Task A_controller_answers_in_its_own_JSON_and_another_server_repeats_that()
+    public async Task Controller_response_keeps_its_JSON_settings_when_another_instance_replays_it()
     {
         using HttpClient first = await StartAsync(), second = await StartAsync();
         var key = Guid.NewGuid();
@@ -37,7 +37,7 @@ public abstract class ApplicationContract(Databases databases, Provider provider
     }
 
     [Fact]
-    public async Task An_endpoint_that_answers_with_an_error_commits_nothing()
+    public async Task Fenced_endpoint_that_returns_an_error_status_commits_nothing()
     {
         using var http = await StartAsync();
 

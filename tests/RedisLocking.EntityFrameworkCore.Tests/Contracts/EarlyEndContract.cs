@@ -17,7 +17,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
     [InlineData("driver")]
     [InlineData("COMMIT")]
     [InlineData("COMMIT; BEGIN")]
-    public async Task After_a_commit_that_comes_too_early_nothing_more_is_written_and_no_repeat_runs(string how)
+    public async Task Premature_commit_blocks_later_writes_and_duplicate_requests(string how)
     {
         var statuses = await PostTwiceAsync(async db =>
         {
@@ -33,7 +33,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
     }
 
     [Fact]
-    public async Task A_context_that_has_joined_cannot_commit()
+    public async Task Joined_context_cannot_commit_the_fenced_transaction()
     {
         var statuses = await PostTwiceAsync(async db =>
         {
@@ -50,7 +50,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
     }
 
     [Fact]
-    public async Task A_success_that_is_not_kept_leaves_no_mark()
+    public async Task Successful_response_that_is_not_stored_leaves_no_unknown_outcome_marker()
     {
         var statuses = await PostTwiceAsync(
             async db =>
@@ -67,7 +67,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
     [Theory]
     [InlineData(true, 1)]
     [InlineData(false, 0)]
-    public async Task An_error_that_discards_writes_is_reported_once(bool writes, int warnings)
+    public async Task Error_response_that_discards_writes_is_logged_once(bool writes, int warnings)
     {
         await PostTwiceAsync(
             async db =>
@@ -81,7 +81,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
     }
 
     [Fact]
-    public async Task A_request_whose_tenant_has_other_tables_than_the_answers_fails_before_its_handler()
+    public async Task Request_whose_tenant_has_other_tables_than_the_response_store_fails_before_its_handler()
     {
         var tenant = await Databases.NewAsync(Database.Provider);
         await using (var tables = tenant.NewShop())
@@ -95,9 +95,9 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
     }
 
     [Fact]
-    public async Task Half_of_a_failed_save_is_not_committed()
+    public async Task Partially_applied_save_is_not_committed()
     {
-        await ShouldRefuseAsync(() => RunAsync(async _ =>
+        await ShouldRejectAsync(() => RunAsync(async _ =>
         {
             Db.Database.AutoSavepointsEnabled = false;
             Db.AddRange(new Product { Id = -Id }, new Product { Id = Id });
@@ -108,7 +108,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
     }
 
     [Fact]
-    public async Task With_a_retrying_strategy_a_loop_over_a_query_can_send_others()
+    public async Task Retrying_strategy_still_allows_commands_inside_a_loop_over_a_query()
     {
         Scope = NewScope(database: Database with { Retries = true });
 
@@ -139,8 +139,8 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
 
         using var http = new HttpClient { BaseAddress = new(app.Urls.Single()), DefaultRequestHeaders = { { "Idempotency-Key", Guid.NewGuid().ToString() } } };
         using var first = await http.PostAsync("/buy", content: null);
-        using var repeat = await http.PostAsync("/buy", content: null);
-        return [first.StatusCode, repeat.StatusCode];
+        using var duplicate = await http.PostAsync("/buy", content: null);
+        return [first.StatusCode, duplicate.StatusCode];
     }
 }
 
@@ -152,9 +152,9 @@ public sealed class MySqlConnectorEarlyEndTests(Databases databases) : EarlyEndC
 {
     // A deadlock inside a reader ends the transaction in the same way, because EF Core doesn't report a failed command for it.
     [Fact]
-    public async Task After_a_rollback_that_EF_has_not_seen_no_write_commits_by_itself()
+    public async Task Write_does_not_autocommit_after_a_rollback_that_bypassed_EF_Core()
     {
-        await ShouldRefuseAsync(() => RunAsync(async _ =>
+        await ShouldRejectAsync(() => RunAsync(async _ =>
         {
             await TestDatabase.ScalarAsync(Db, "ROLLBACK");
             await BuyAsync(Db);

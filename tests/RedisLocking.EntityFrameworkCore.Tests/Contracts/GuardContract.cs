@@ -6,7 +6,7 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
     public static TheoryData<bool> FromContainer => [true, false];
 
     [Fact]
-    public async Task Two_purchases_that_loaded_the_product_before_the_lock_both_count()
+    public async Task GuardAsync_reloads_entities_so_that_two_purchases_lose_no_update()
     {
         ShopDb[] buyers = [Own(Database.NewShop()), Own(Database.NewShop())];
         foreach (var db in buyers)
@@ -24,23 +24,23 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
     }
 
     [Fact]
-    public Task Without_a_transaction_there_is_nothing_to_guard() =>
-        ShouldRefuseAsync(() => Db.GuardAsync(Lease), "Call Database.BeginTransactionAsync() first");
+    public Task GuardAsync_throws_without_a_transaction() =>
+        ShouldRejectAsync(() => Db.GuardAsync(Lease), "Call Database.BeginTransactionAsync() first");
 
     [Theory]
     [MemberData(nameof(FromContainer))]
-    public async Task Changes_from_before_the_lock_are_refused(bool fromContainer)
+    public async Task GuardAsync_rejects_changes_made_before_the_lock(bool fromContainer)
     {
         var db = Context(fromContainer);
         (await db.Products.FindAsync(Id))!.Stock--;
         await using var transaction = await db.Database.BeginTransactionAsync();
 
-        await ShouldRefuseAsync(() => db.GuardAsync(Lease), "Product is Modified");
-        await ShouldRefuseAsync(() => db.SaveChangesAsync(), "Product is Modified");
+        await ShouldRejectAsync(() => db.GuardAsync(Lease), "Product is Modified");
+        await ShouldRejectAsync(() => db.SaveChangesAsync(), "Product is Modified");
     }
 
     [Fact]
-    public async Task The_guard_of_a_nested_lock_saves_the_changes_made_under_the_first_one()
+    public async Task Nested_guard_saves_the_changes_made_under_the_first_lock()
     {
         await RunAsync(async transaction =>
         {
@@ -56,7 +56,7 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
 
     [Theory]
     [MemberData(nameof(FromContainer))]
-    public async Task A_refused_context_writes_nothing_until_its_transaction_is_disposed(bool fromContainer)
+    public async Task Rejected_context_writes_nothing_until_its_transaction_is_disposed(bool fromContainer)
     {
         var db = Context(fromContainer);
         await BuyElsewhereAsync(Lease.Next);
@@ -64,7 +64,7 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
         await using (var transaction = await db.Database.BeginTransactionAsync())
         {
             await Should.ThrowAsync<LockLostException>(() => db.GuardAsync(Lease));
-            await ShouldRefuseWritesAsync(db);
+            await ShouldRejectWritesAsync(db);
             await Record.ExceptionAsync(() => transaction.CommitAsync());
         }
 
@@ -74,7 +74,7 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
 
     [Theory]
     [MemberData(nameof(FromContainer))]
-    public async Task A_context_that_has_lost_its_connection_does_not_go_on_without_the_transaction(bool fromContainer)
+    public async Task Context_that_has_lost_its_connection_does_not_continue_without_the_transaction(bool fromContainer)
     {
         var db = Context(fromContainer);
         var transaction = await db.Database.BeginTransactionAsync();
@@ -82,13 +82,13 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
 
         await Database.BreakAsync(db);
 
-        await ShouldRefuseWritesAsync(db);
+        await ShouldRejectWritesAsync(db);
         await Should.ThrowAsync<Exception>(() => transaction.CommitAsync());
         await StockShouldBeAsync(100);
     }
 
     [Fact]
-    public async Task A_retrying_strategy_around_the_guard_repeats_the_whole_transaction()
+    public async Task Retrying_strategy_around_the_guard_retries_the_whole_transaction()
     {
         Scope = NewScope(database: Database with { Retries = true });
         var attempts = 0;

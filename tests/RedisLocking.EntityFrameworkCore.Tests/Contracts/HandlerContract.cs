@@ -10,7 +10,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     internal const string SqlServerRollback = "ROLLBACK; THROW 50000, 'The transaction is rolled back.', 1";
 
     [Fact]
-    public async Task Every_kind_of_write_is_in_the_one_commit()
+    public async Task Every_kind_of_write_is_part_of_the_single_fenced_commit()
     {
         await RunAsync(async _ =>
         {
@@ -23,7 +23,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     }
 
     [Fact]
-    public async Task A_handler_that_throws_leaves_nothing_in_the_database_or_the_context()
+    public async Task Handler_that_throws_leaves_no_changes_in_the_database_or_the_context()
     {
         var held = await Db.Products.FindAsync(Id);
 
@@ -43,7 +43,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     }
 
     [Fact]
-    public async Task Work_that_returns_without_a_commit_is_rolled_back()
+    public async Task Fenced_work_that_returns_without_committing_is_rolled_back()
     {
         await Fenced.RunAsync(Scope, async transaction =>
         {
@@ -65,8 +65,8 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
             (await Db.Products.FindAsync(Id))!.Stock--;
         });
 
-        await ShouldRefuseAsync(() => Db.SaveChangesAsync(), "unsaved changes in ShopDb: Product is Modified");
-        await ShouldRefuseAsync(() => Db.SaveChangesAsync(), "unsaved changes in ShopDb: Product is Modified");
+        await ShouldRejectAsync(() => Db.SaveChangesAsync(), "unsaved changes in ShopDb: Product is Modified");
+        await ShouldRejectAsync(() => Db.SaveChangesAsync(), "unsaved changes in ShopDb: Product is Modified");
         await StockShouldBeAsync(99);
     }
 
@@ -93,7 +93,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     }
 
     [Fact]
-    public async Task A_handler_may_go_on_after_a_unique_index_has_refused_a_save()
+    public async Task Fenced_handler_can_continue_after_a_unique_index_violation()
     {
         await RunAsync(async _ =>
         {
@@ -108,7 +108,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     }
 
     [Fact]
-    public async Task A_refusal_that_is_swallowed_lets_nothing_through()
+    public async Task Swallowed_guard_rejection_prevents_all_writes()
     {
         var nested = FakeLease.New();
         await BuyElsewhereAsync(nested.Next);
@@ -117,7 +117,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         {
             await BuyAsync(Db);
             await Should.ThrowAsync<LockLostException>(() => transaction.GuardAsync(nested));
-            await ShouldRefuseWritesAsync(Db);
+            await ShouldRejectWritesAsync(Db);
         }));
 
         await StockShouldBeAsync(99);
@@ -126,13 +126,13 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     }
 
     [Fact]
-    public async Task A_broken_connection_is_not_opened_again()
+    public async Task Broken_connection_is_not_reopened_inside_a_fenced_handler()
     {
         await Should.ThrowAsync<LockUnavailableException>(() => RunAsync(async _ =>
         {
             await BuyAsync(Db);
             await Database.BreakAsync(Db);
-            await ShouldRefuseWritesAsync(Db);
+            await ShouldRejectWritesAsync(Db);
             await Should.ThrowAsync<Exception>(() => TestDatabase.ScalarAsync(Db, "UPDATE products SET stock = 0"));
         }));
 
@@ -144,7 +144,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     [Theory]
     [InlineData("query")]
     [InlineData("save")]
-    public async Task A_connection_that_breaks_inside_the_handler_is_an_outage(string next)
+    public async Task Connection_that_breaks_inside_the_handler_is_reported_as_an_outage(string next)
     {
         await Should.ThrowAsync<LockUnavailableException>(() => RunAsync(async _ =>
         {
@@ -160,7 +160,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
 
     // Npgsql detects the broken connection only when it sends the commit.
     [Fact]
-    public async Task A_connection_that_breaks_before_the_commit_fails_it()
+    public async Task Connection_that_breaks_before_the_commit_is_reported_as_an_outage()
     {
         var failure = await Record.ExceptionAsync(() => RunAsync(async _ =>
         {
@@ -174,7 +174,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     }
 
     [Fact]
-    public async Task A_connection_that_breaks_unnoticed_does_not_hide_the_exception_of_the_handler()
+    public async Task Broken_connection_does_not_hide_the_exception_of_the_handler()
     {
         await Should.ThrowAsync<FormatException>(() => RunAsync(async _ =>
         {
@@ -190,7 +190,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_transaction_that_the_database_has_rolled_back_is_not_reported_as_committed(bool throughEf)
+    public async Task Transaction_that_the_database_has_rolled_back_is_not_reported_as_committed(bool throughEf)
     {
         var fails = Database.Provider switch
         {
@@ -212,7 +212,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     }
 
     [Fact]
-    public async Task A_retrying_strategy_repeats_nothing_inside_the_handler()
+    public async Task Retrying_strategy_retries_nothing_inside_a_fenced_handler()
     {
         Scope = NewScope(database: Database with { Retries = true });
         var runs = 0;
@@ -230,7 +230,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     }
 
     [Fact]
-    public async Task A_second_context_reads_but_does_not_write()
+    public async Task Second_context_can_read_but_not_write_inside_a_fenced_handler()
     {
         await using var second = await Scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContextAsync();
 
@@ -238,10 +238,10 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         {
             await BuyAsync(Db);
             (await second.Products.FindAsync(Id))!.Stock.ShouldBe(100);
-            await ShouldRefuseAsync(() => BuyAsync(second), "A second ShopDb cannot write");
-            await ShouldRefuseAsync(() => BuyInBulkAsync(second), "A second ShopDb cannot write");
-            await ShouldRefuseAsync(() => BuyInSqlAsync(second), "A second ShopDb cannot write");
-            await ShouldRefuseAsync(() => RunAsync(_ => Task.CompletedTask, FakeLease.New(), NewScope()), "A second ShopDb cannot write");
+            await ShouldRejectAsync(() => BuyAsync(second), "A second ShopDb cannot write");
+            await ShouldRejectAsync(() => BuyInBulkAsync(second), "A second ShopDb cannot write");
+            await ShouldRejectAsync(() => BuyInSqlAsync(second), "A second ShopDb cannot write");
+            await ShouldRejectAsync(() => RunAsync(_ => Task.CompletedTask, FakeLease.New(), NewScope()), "A second ShopDb cannot write");
         });
 
         await BuyInBulkAsync(second);
@@ -249,7 +249,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     }
 
     [Fact]
-    public async Task A_second_context_may_join_the_transaction()
+    public async Task Second_context_can_join_the_fenced_transaction()
     {
         await RunAsync(async _ =>
         {
@@ -264,7 +264,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     }
 
     [Fact]
-    public async Task A_pooled_context_comes_back_without_the_failure_of_its_last_request()
+    public async Task Pooled_context_does_not_retain_the_failure_of_its_previous_request()
     {
         var services = Build(new ServiceCollection().AddFencing<ShopDb>().AddDbContextPool<ShopDb>(Database.Configure, poolSize: 1));
         ShopDb first;
@@ -286,8 +286,8 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     }
 
     [Fact]
-    public Task Two_handlers_cannot_use_one_context_at_once() =>
-        RunAsync(_ => ShouldRefuseAsync(() => RunAsync(_ => Task.CompletedTask), "Give each a separate scope"));
+    public Task Two_fenced_handlers_cannot_use_one_context_concurrently() =>
+        RunAsync(_ => ShouldRejectAsync(() => RunAsync(_ => Task.CompletedTask), "Give each a separate scope"));
 
     private async Task BuyInEachWayAsync()
     {

@@ -8,7 +8,7 @@ public abstract class JoinedContextContract(Databases databases, Provider provid
     private ShopDb Second => field ??= Own(Scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContext());
 
     [Fact]
-    public async Task It_is_reloaded_when_it_joins_and_at_each_further_guard()
+    public async Task Joined_context_is_reloaded_when_it_joins_and_at_each_nested_guard()
     {
         var product = await Second.Products.SingleAsync(row => row.Id == Id);
         await BuyElsewhereAsync(FakeLease.New());
@@ -28,7 +28,7 @@ public abstract class JoinedContextContract(Databases databases, Provider provid
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task With_unsaved_changes_it_cannot_join_if_a_row_has_changed(bool changesThatRow)
+    public async Task Context_with_unsaved_changes_cannot_join_if_a_tracked_row_has_changed(bool changesThatRow)
     {
         var product = await Second.Products.SingleAsync(row => row.Id == Id);
         await BuyElsewhereAsync(FakeLease.New());
@@ -37,11 +37,11 @@ public abstract class JoinedContextContract(Databases databases, Provider provid
         else
             Second.Add(new Product { Id = -Id });
 
-        await ShouldRefuseAsync(() => RunAsync(_ => Should.ThrowAsync<InvalidOperationException>(JoinAsync)), "entities whose rows have changed: Product");
+        await ShouldRejectAsync(() => RunAsync(_ => Should.ThrowAsync<InvalidOperationException>(JoinAsync)), "entities whose rows have changed: Product");
     }
 
     [Fact]
-    public async Task With_unsaved_changes_it_joins_if_its_rows_are_current()
+    public async Task Context_with_unsaved_changes_can_join_if_its_entities_are_current()
     {
         (await Second.Products.SingleAsync(row => row.Id == Id)).Stock--;
         Second.Add(new Product { Id = -Id });
@@ -56,7 +56,7 @@ public abstract class JoinedContextContract(Databases databases, Provider provid
     }
 
     [Fact]
-    public async Task One_that_is_disposed_does_not_disturb_a_further_guard()
+    public async Task Disposed_joined_context_does_not_affect_a_nested_guard()
     {
         await RunAsync(async transaction =>
         {

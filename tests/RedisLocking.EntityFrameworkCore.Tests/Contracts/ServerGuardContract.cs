@@ -9,7 +9,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 public abstract class ServerGuardContract(Databases databases, Provider provider) : GuardContract(databases, provider)
 {
     [Fact]
-    public async Task A_snapshot_that_lacks_the_commit_of_an_earlier_holder_is_refused()
+    public async Task Guard_fails_in_a_snapshot_that_misses_the_commit_of_a_previous_holder()
     {
         await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
         await Db.Products.FindAsync(Id);
@@ -19,7 +19,7 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
     }
 
     [Fact]
-    public async Task A_nested_lock_sees_what_was_committed_after_the_handler_began_to_read()
+    public async Task Nested_guard_sees_commits_made_after_the_first_read_of_the_handler()
     {
         var nested = FakeLease.New();
 
@@ -35,11 +35,11 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
     }
 
     [Fact]
-    public async Task A_nested_lock_refuses_a_change_of_a_value_that_its_earlier_holder_has_changed()
+    public async Task Nested_guard_rejects_a_change_to_a_value_that_the_previous_holder_has_changed()
     {
         var nested = FakeLease.New();
 
-        await ShouldRefuseAsync(() => RunAsync(async transaction =>
+        await ShouldRejectAsync(() => RunAsync(async transaction =>
         {
             (await Db.Products.FindAsync(Id))!.Stock--;
             await BuyElsewhereAsync(nested);
@@ -51,7 +51,7 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
 
     [Theory]
     [MemberData(nameof(FromContainer))]
-    public async Task A_TransactionScope_is_guarded(bool fromContainer)
+    public async Task GuardAsync_guards_a_TransactionScope(bool fromContainer)
     {
         var db = Context(fromContainer);
         using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
@@ -64,18 +64,18 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
         using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
         {
             await Should.ThrowAsync<LockLostException>(() => db.GuardAsync(Lease));
-            await ShouldRefuseWritesAsync(db);
+            await ShouldRejectWritesAsync(db);
         }
 
         await StockShouldBeAsync(99);
     }
 
     [Fact]
-    public async Task A_paused_holder_blocks_the_next_one_only_for_its_TTL()
+    public async Task Paused_holder_blocks_the_next_one_only_for_its_TTL()
     {
         await Should.ThrowAsync<LockUnavailableException>(() => RunAsync(async _ =>
         {
-            await BuyElsewhereAsync(Lease.Next).WithPatience();
+            await BuyElsewhereAsync(Lease.Next).WithTestTimeout();
             await BuyAsync(Db);
         }, Lease with { Ttl = TimeSpan.FromSeconds(1) }));
 
@@ -84,11 +84,11 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
     }
 
     [Fact]
-    public async Task The_end_of_an_idle_transaction_does_not_hide_the_exception_of_the_handler()
+    public async Task Idle_timeout_does_not_hide_the_exception_of_the_handler()
     {
         await Should.ThrowAsync<FormatException>(() => RunAsync(async _ =>
         {
-            await BuyElsewhereAsync(Lease.Next).WithPatience();
+            await BuyElsewhereAsync(Lease.Next).WithTestTimeout();
             throw new FormatException();
         }, Lease with { Ttl = TimeSpan.FromSeconds(1) }));
 
@@ -100,21 +100,21 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
     [InlineData(null, 7)]
     [InlineData(9, 9)]
     [InlineData(-1, null)]
-    public async Task The_idle_limit_follows_the_option_and_ends_with_the_transaction(int? option, int? seconds)
+    public async Task Idle_limit_follows_the_option_and_is_removed_after_the_transaction(int? option, int? seconds)
     {
         Scope = NewScope(
             options => options.IdleLimit = option switch { null => null, -1 => Timeout.InfiniteTimeSpan, _ => TimeSpan.FromSeconds(option.Value) });
         await Db.Database.OpenConnectionAsync();
-        var usual = await LimitAsync();
+        var original = await LimitAsync();
 
         await using (var transaction = await Db.Database.BeginTransactionAsync())
         {
             await Db.GuardAsync(Lease with { Ttl = TimeSpan.FromSeconds(7) });
-            (await LimitAsync()).ShouldBe(seconds ?? usual);
+            (await LimitAsync()).ShouldBe(seconds ?? original);
             await transaction.CommitAsync();
         }
 
-        (await LimitAsync()).ShouldBe(usual);
+        (await LimitAsync()).ShouldBe(original);
 
         async Task<int> LimitAsync() => Convert.ToInt32(await TestDatabase.ScalarAsync(
             Db, Database.IsMySql ? "SELECT @@session.wait_timeout" : "SELECT setting::int / 1000 FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'"));

@@ -40,7 +40,7 @@ public abstract class TableContract(Databases databases, Provider provider)
     };
 
     [Fact]
-    public async Task A_migration_creates_the_tables_of_the_scripts_whatever_the_conventions()
+    public async Task Migration_creates_the_same_tables_as_the_scripts_regardless_of_conventions()
     {
         var database = await databases.NewAsync(provider);
         await using var migrated = new ConventionalDb(database.Options<ConventionalDb>().UseUpperSnakeCaseNamingConvention().Options);
@@ -56,7 +56,7 @@ public abstract class TableContract(Databases databases, Provider provider)
     }
 
     [Fact]
-    public async Task A_model_can_leave_the_tables_to_the_scripts()
+    public async Task Tables_can_be_excluded_from_migrations_and_created_by_the_scripts()
     {
         await using var db = await CreateWithScriptsAsync();
 
@@ -65,7 +65,7 @@ public abstract class TableContract(Databases databases, Provider provider)
     }
 
     [Fact]
-    public async Task A_missing_table_is_reported_with_the_remedy()
+    public async Task Missing_fence_table_error_includes_the_remedy()
     {
         await using var db = new ScriptedDb((await databases.NewAsync(provider)).Options<ScriptedDb>().Options);
         await db.Database.EnsureCreatedAsync();

@@ -17,11 +17,11 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// </list>
 /// </summary>
 /// <param name="fenced">The run with <c>[Fenced]</c>, whose rejections are replayed.</param>
-/// <param name="leavesOutFailedHandler">Whether the request stops before the handler that has thrown.</param>
-internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler) : Way(Fencing.None)
+/// <param name="skipsFailedHandler">Whether the request stops before the handler that has thrown.</param>
+internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : ExecutionMode(Fencing.None)
 {
     private readonly HashSet<int> _guards = [];
-    private readonly DescribedReload _reload = new();
+    private readonly ReferenceReload _reload = new();
 
     public override bool RetriesFaults => !IsInHandler;
 
@@ -36,22 +36,22 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
         if (fenced.Request.RowsOfEarlyCommit is { } committed)
             return fenced.Request.FencedFailure is null ? "It has not reported its early commit." : Run.CompareRows(committed, fenced.Rows);
         if (fenced.Request.FencedFailure is not { } failure)
-            return fenced.Compare(plain, MaySeeOtherValue) is null ? null : fenced.Compare(await RunAsync(leavesOut: false), MaySeeOtherValue);
+            return fenced.Compare(plain, MaySeeOtherValue) is null ? null : fenced.Compare(await RunAsync(skips: false), MaySeeOtherValue);
 
-        if (!IsRefusal(failure) && (await RunAsync(leavesOut: false)).Request.FencedFailure?.GetType() != failure.GetType())
+        if (!IsRejection(failure) && (await RunAsync(skips: false)).Request.FencedFailure?.GetType() != failure.GetType())
             return $"It throws {Outcome.Describe(failure)}";
-        return Run.CompareRows((await RunAsync(leavesOut: true)).Rows, fenced.Rows) is { } rows ? $"It throws {Outcome.Describe(failure)}\n{rows}" : null;
+        return Run.CompareRows((await RunAsync(skips: true)).Rows, fenced.Rows) is { } rows ? $"It throws {Outcome.Describe(failure)}\n{rows}" : null;
 
-        Task<Run> RunAsync(bool leavesOut) => runner.RunAsync(handler, new AllowedDifferences(fenced, leavesOut));
+        Task<Run> RunAsync(bool skips) => runner.RunAsync(handler, new AllowedDifferences(fenced, skips));
     }
 
     // Difference 1.
     public override async Task<object?> RunAsync(Call call)
     {
-        RepeatRefusal(call);
+        ReplayRejection(call);
 
         // Difference 3: a second context isn't rejected if it finds nothing to change.
-        if (IsInHandler && call.Step.Operation == Writes.Beside && fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { Value: "0" })
+        if (IsInHandler && call.Step.Operation == Writes.BuyInSecondContext && fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { Value: "0" })
             return 0;
 
         // Difference 3: a savepoint runs change detection, as a save would.
@@ -66,16 +66,16 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
         }
 
         var value = await base.RunAsync(call);
-        _reload.Note(call);
+        _reload.Track(call);
         return value;
     }
 
     public override void AfterBody(Call call)
     {
         // Difference 2: the transaction around a failed handler can also fail.
-        if (call.Request.IsCut && fenced.Failure is not null)
+        if (call.Request.SkipsRemainingSteps && fenced.Failure is not null)
             throw new HandlerException();
-        RepeatRefusal(call);
+        ReplayRejection(call);
     }
 
     public override async Task LockAsync(Call call, bool isNested)
@@ -85,10 +85,10 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
             await GuardAsync(call);
             await call.RunBodyAsync();
         }
-        else if (leavesOutFailedHandler && call.Request.OuterLocks == fenced.Request.OuterLocks)
+        else if (skipsFailedHandler && call.Request.OuterLocks == fenced.Request.OuterLocks)
         {
             // Difference 2.
-            call.Request.IsCut = true;
+            call.Request.SkipsRemainingSteps = true;
         }
         else
         {
@@ -99,19 +99,19 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
     // Difference 3.
     public override async Task<IDbContextTransaction> BeginAsync(Call call, IsolationLevel level) =>
         IsInHandler && call.Request.Transaction is { } around
-            ? new DescribedSavepoint(around, call.Request.NewSavepointName())
+            ? new ReferenceSavepoint(around, call.Request.NewSavepointName())
             : await base.BeginAsync(call, level);
 
     // Difference 1. After an error in a transaction, PostgreSQL rejects each command with 25P02. The driver itself can fail to enlist in a TransactionScope.
-    private static bool IsRefusal(Exception? failure) => Outcome.Causes(failure).Any(cause =>
+    private static bool IsRejection(Exception? failure) => Outcome.Causes(failure).Any(cause =>
         cause is DbException { SqlState: "25P02" } or System.Transactions.TransactionInDoubtException
         || cause.StackTrace?.Contains("Connection.EnlistTransaction", StringComparison.Ordinal) == true
-        || (cause is InvalidOperationException && IsOfProduct(cause.TargetSite?.DeclaringType)));
+        || (cause is InvalidOperationException && IsThrownByLibrary(cause.TargetSite?.DeclaringType)));
 
     // A stored exception that is rethrown later has ExceptionDispatchInfo as its target site.
-    private static bool IsOfProduct(Type? thrower) =>
+    private static bool IsThrownByLibrary(Type? thrower) =>
         thrower == typeof(ExceptionDispatchInfo)
-            || (thrower?.Assembly != typeof(Way).Assembly && thrower?.Namespace?.StartsWith("RedisLocking", StringComparison.Ordinal) == true);
+            || (thrower?.Assembly != typeof(ExecutionMode).Assembly && thrower?.Namespace?.StartsWith("RedisLocking", StringComparison.Ordinal) == true);
 
     // Differences 3 and 4. Find doesn't return an entity whose row is deleted or hidden.
     private static bool MaySeeOtherValue(Step step) =>
@@ -126,10 +126,10 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
             || call.Request.Variables.GetValueOrDefault(call.Number) is null ? call.Number
         : null;
 
-    private void RepeatRefusal(Call call)
+    private void ReplayRejection(Call call)
     {
         if (fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { Failure: { } failure } next
-            && ReferenceEquals(next.Step, call.Step) && IsRefusal(failure))
+            && ReferenceEquals(next.Step, call.Step) && IsRejection(failure))
             ExceptionDispatchInfo.Throw(failure);
     }
 

@@ -21,7 +21,7 @@ internal static class Blocks
         {
             await call.RunBodyAsync();
         }
-        catch (Exception) when (!call.Request.IsCut)
+        catch (Exception) when (!call.Request.SkipsRemainingSteps)
         {
             // The failing step has already recorded the exception.
         }
@@ -34,7 +34,7 @@ internal static class Blocks
     public static Operation CommitWithoutEf { get; } = Transaction("} transaction.GetDbTransaction().Commit~();", async (call, transaction) =>
     {
         await call.DoAsync(transaction.GetDbTransaction().Commit, transaction.GetDbTransaction().CommitAsync);
-        call.Request.NoteCommitWithoutEf();
+        call.Request.OnCommitWithoutEf();
     });
 
     public static Operation Rollback { get; } =
@@ -46,7 +46,7 @@ internal static class Blocks
     [
         Commit,
         CommitWithoutEf,
-        Transaction("} db.Database.CommitTransaction~();", (call, transaction) => transaction is DescribedSavepoint
+        Transaction("} db.Database.CommitTransaction~();", (call, transaction) => transaction is ReferenceSavepoint
             ? CommitAsync(call, transaction)
             : call.DoAsync(call.Db.Database.CommitTransaction, call.Db.Database.CommitTransactionAsync)),
         RepeatableRead,

@@ -10,7 +10,7 @@ internal sealed class HandlerGenerator
     // The distribution is skewed so that steps often use the same item.
     private static readonly Gen<int> Items = Gen.Frequency((6, 1), (2, 2), (2, 3));
 
-    private static readonly Gen<Step[]> Save = One(Writes.Save), Change = Gen.Frequency((1, One(Changes.Buy)), (4, One(Changes.All)));
+    private static readonly Gen<Step[]> Save = SingleStep(Writes.Save), Change = Gen.Frequency((1, SingleStep(Changes.Buy)), (4, SingleStep(Changes.All)));
 
     private static readonly Gen<Settings> AnySettings = Gen.Int[0, 4].Array[Enum.GetValues<Settings>().Length - 1]
         .Select(dice => (Settings)dice.Select((die, bit) => die == 0 ? 1 << bit : 0).Sum());
@@ -37,21 +37,21 @@ internal sealed class HandlerGenerator
     private static ulong Scatter(int seed) => unchecked((ulong)(seed + 1) * 0x9E3779B97F4A7C15);
 
     private static Gen<Step[]> Around() => Gen.Frequency(
-        (3, One(Reads.Load)), (2, One(Reads.All)), (1, One(Changes.Attach)), (1, Change), (2, Then(Change, Save)), (1, Save), (2, One(Writes.Direct)))
+        (3, SingleStep(Reads.Load)), (2, SingleStep(Reads.All)), (1, SingleStep(Changes.Attach)), (1, Change), (2, Then(Change, Save)), (1, Save), (2, SingleStep(Writes.Direct)))
         .Array[1, 3].Select(Join);
 
     private static Gen<Step[]> Statement() => Gen.Frequency(
-        (5, One(Reads.All)),
+        (5, SingleStep(Reads.All)),
         (8, Then(Change, Save)),
         (2, Then(Change, Change, Save)),
         (3, Change),
         (2, Save),
-        (5, One(Writes.Direct)),
-        (1, Then(Maybe(Change), One(Writes.Failing))),
-        (1, Then(Maybe(Change), Caught(One(Writes.Failing)))),
-        (2, Then(Change, One(Changes.AddDuplicate), Caught(Save), Maybe(One(Changes.Clear)))));
+        (5, SingleStep(Writes.Direct)),
+        (1, Then(Maybe(Change), SingleStep(Writes.Failing))),
+        (1, Then(Maybe(Change), Caught(SingleStep(Writes.Failing)))),
+        (2, Then(Change, SingleStep(Changes.AddDuplicate), Caught(Save), Maybe(SingleStep(Changes.Clear)))));
 
-    private Gen<Step[]> Body(int depth, int least, int most) => (depth == 0 ? Statement() : StatementOrBlock(depth - 1)).Array[least, most].Select(Join);
+    private Gen<Step[]> Body(int depth, int min, int max) => (depth == 0 ? Statement() : StatementOrBlock(depth - 1)).Array[min, max].Select(Join);
 
     private Gen<Step[]> StatementOrBlock(int depth)
     {
@@ -70,14 +70,14 @@ internal sealed class HandlerGenerator
     private Gen<Step[]> Lock(int depth) =>
         Block(Gen.OneOf(Blocks.Lock, Blocks.LockOnly), Gen.Frequency((1, 1), (3, 2), (1, 3)), Body(depth, 0, 2));
 
-    private static Gen<Step[]> One(params Operation[] operations) => Block(Gen.OneOf(operations), Items, Nothing);
+    private static Gen<Step[]> SingleStep(params Operation[] operations) => Block(Gen.OneOf(operations), Items, Nothing);
 
     private static Gen<Step[]> Caught(Gen<Step[]> body) => Block(Gen.Const(Blocks.Catch), Items, body);
 
     private static Gen<Step[]> Maybe(Gen<Step[]> steps) => Gen.OneOf(steps, Nothing);
 
     private static Gen<Step[]> Then(params Gen<Step[]>[] parts) =>
-        parts.Aggregate((first, second) => Gen.Select(first, second, (one, other) => Join([one, other])));
+        parts.Aggregate((first, second) => Gen.Select(first, second, (left, right) => Join([left, right])));
 
     private static Gen<Step[]> Block(Gen<Operation> operations, Gen<int> numbers, Gen<Step[]> bodies) =>
         Gen.Select(operations, numbers, Gen.Bool, bodies, (operation, number, isAsync, body) => new Step[] { new(operation, number, isAsync, body) });

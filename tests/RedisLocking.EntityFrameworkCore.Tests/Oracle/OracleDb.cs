@@ -49,7 +49,7 @@ internal sealed class OracleDb(DbContextOptions<OracleDb> options) : DbContext(o
 
     private void Map(EntityTypeBuilder<Item> items, Mapping mapping)
     {
-        var comparer = new ValueComparer<List<string>>((one, other) => one!.SequenceEqual(other!), tags => tags.Count, tags => tags.ToList());
+        var comparer = new ValueComparer<List<string>>((left, right) => left!.SequenceEqual(right!), tags => tags.Count, tags => tags.ToList());
         items.Property(item => item.Id).ValueGeneratedNever();
         items.Property(item => item.Stock).IsConcurrencyToken(mapping == Mapping.JsonAndConcurrencyToken);
         items.Property(item => item.Tags).HasConversion(

@@ -8,28 +8,28 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// For a long run, set <c>ORACLE_HANDLERS</c> to their number and <c>ORACLE_SEED</c> to the first seed. On PostgreSQL, run at most 2,500 at a
 /// time, because Npgsql never returns a connection to its pool that has failed to join a <c>TransactionScope</c>.
 /// </summary>
-public abstract class OracleTests(Databases databases, Provider provider, int usualHandlers)
+public abstract class OracleTests(Databases databases, Provider provider, int defaultHandlers)
 {
-    private const int UsualScenarios = 200;
+    private const int DefaultScenarios = 200;
 
     private static readonly Fencing[] Ways = [Fencing.FencedAttribute, Fencing.OwnTransactions];
 
     [Fact]
     [Tier.Campaign]
-    public async Task Generated_handlers_behave_as_with_plain_EF_Core_and_write_nothing_behind_a_second_holder()
+    public async Task Generated_handlers_behave_like_plain_EF_Core_and_never_write_after_a_second_holder()
     {
-        var count = Number("ORACLE_HANDLERS", usualHandlers);
-        var mostFindings = Number("ORACLE_FINDINGS", 3);
+        var count = ReadSetting("ORACLE_HANDLERS", defaultHandlers);
+        var maxFindings = ReadSetting("ORACLE_FINDINGS", 3);
         var generator = new HandlerGenerator(hasScopes: provider != Provider.Sqlite);
         await using var runner = await Runner.StartAsync(databases, provider);
         var rules = new Rules(runner);
         List<string> findings = [];
-        foreach (var seed in Enumerable.Range(Number("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < mostFindings))
+        foreach (var seed in Enumerable.Range(ReadSetting("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < maxFindings))
         {
             var handler = generator.Generate(seed);
             if (seed % 500 == 0)
                 TestContext.Current.TestOutputHelper!.WriteLine($"Seed {seed}, after {findings.Count} findings.");
-            var plain = await runner.RunAsync(handler, new Way(Fencing.None));
+            var plain = await runner.RunAsync(handler, new ExecutionMode(Fencing.None));
             foreach (var fencing in Ways)
             {
                 if (await rules.CheckAsync(plain, handler, fencing, seed) is not { } finding)
@@ -40,57 +40,57 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
             }
         }
 
-        TestContext.Current.TestOutputHelper!.WriteLine($"{count} handlers: {rules.FencedCommits} commits with [Fenced], {rules.Refusals} rejected holders.");
+        TestContext.Current.TestOutputHelper!.WriteLine($"{count} handlers: {rules.FencedCommits} commits with [Fenced], {rules.Rejections} rejected holders.");
         Assert.True(findings.Count == 0, string.Join('\n', findings));
 
         // These minimums ensure that the rules don't pass vacuously.
         rules.FencedCommits.ShouldBeGreaterThanOrEqualTo(count / 4);
-        rules.Refusals.ShouldBeGreaterThanOrEqualTo(count / 5);
+        rules.Rejections.ShouldBeGreaterThanOrEqualTo(count / 5);
 
         async Task<Finding?> CheckAsync(Handler handler, Fencing fencing) =>
-            await rules.CheckAsync(await runner.RunAsync(handler, new Way(Fencing.None)), handler, fencing, seed: null);
+            await rules.CheckAsync(await runner.RunAsync(handler, new ExecutionMode(Fencing.None)), handler, fencing, seed: null);
     }
 
     /// <summary>Covers the code around a handler: late saves, background tasks, other connections, tenants, migrations and each kind of lock.</summary>
     [Fact]
     [Tier.Campaign]
-    public async Task Generated_scenarios_are_refused_only_behind_a_later_holder_and_have_no_gap_without_a_warning()
+    public async Task Generated_scenarios_are_rejected_only_after_a_newer_holder_and_have_no_gap_without_a_warning()
     {
-        var count = Number("ORACLE_HANDLERS", UsualScenarios);
-        var mostFindings = Number("ORACLE_FINDINGS", 3);
+        var count = ReadSetting("ORACLE_HANDLERS", DefaultScenarios);
+        var maxFindings = ReadSetting("ORACLE_FINDINGS", 3);
         await using var runner = await ScenarioRunner.StartAsync(databases, provider);
         var rules = new ScenarioRules(runner);
         List<string> findings = [];
-        foreach (var seed in Enumerable.Range(Number("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < mostFindings))
+        foreach (var seed in Enumerable.Range(ReadSetting("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < maxFindings))
         {
             if (await rules.CheckAsync(ScenarioGenerator.Generate(provider, seed), seed) is not { } breach)
                 continue;
 
             // Each run of a scenario that deadlocks takes a full timeout, so set ORACLE_SHRINK=0 to survey many findings.
-            findings.Add($"ORACLE_SEED={seed} ORACLE_HANDLERS=1. {(Number("ORACLE_SHRINK", 1) == 0 ? breach : await rules.ShrinkAsync(breach))}");
+            findings.Add($"ORACLE_SEED={seed} ORACLE_HANDLERS=1. {(ReadSetting("ORACLE_SHRINK", 1) == 0 ? breach : await rules.ShrinkAsync(breach))}");
             TestContext.Current.TestOutputHelper!.WriteLine(findings[^1]);
         }
 
         TestContext.Current.TestOutputHelper!.WriteLine(
-            $"{count} scenarios: {rules.Invalid} left out, {rules.Waiters} waiters, {rules.Refusals} rejected, "
-            + $"{rules.StoppedHolders} earlier holders stopped, {rules.NamedGaps} gaps with a warning.");
+            $"{count} scenarios: {rules.Invalid} left out, {rules.Waiters} waiters, {rules.Rejections} rejected, "
+            + $"{rules.StoppedHolders} earlier holders stopped, {rules.ExplainedGaps} gaps with a warning.");
         Assert.True(findings.Count == 0, string.Join('\n', findings));
 
         // These limits ensure that the rules don't pass vacuously.
         rules.Invalid.ShouldBeLessThanOrEqualTo(count / 50);
         rules.Waiters.ShouldBeGreaterThanOrEqualTo(count / 2);
-        rules.Refusals.ShouldBeGreaterThanOrEqualTo(count / 10);
+        rules.Rejections.ShouldBeGreaterThanOrEqualTo(count / 10);
         rules.StoppedHolders.ShouldBeGreaterThanOrEqualTo(count / 4);
     }
 
-    internal static int Number(string variable, int usual) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text) : usual;
+    internal static int ReadSetting(string variable, int defaultValue) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text) : defaultValue;
 }
 
 [Tier.Unit]
-public sealed class SqliteOracleTests(Databases databases) : OracleTests(databases, Provider.Sqlite, usualHandlers: 1_000);
+public sealed class SqliteOracleTests(Databases databases) : OracleTests(databases, Provider.Sqlite, defaultHandlers: 1_000);
 
 [Tier.System]
-public sealed class PostgreSqlOracleTests(Databases databases) : OracleTests(databases, Provider.PostgreSql, usualHandlers: 50);
+public sealed class PostgreSqlOracleTests(Databases databases) : OracleTests(databases, Provider.PostgreSql, defaultHandlers: 50);
 
 [Tier.System]
-public sealed class MySqlOracleTests(Databases databases) : OracleTests(databases, Provider.MySqlConnector, usualHandlers: 50);
+public sealed class MySqlOracleTests(Databases databases) : OracleTests(databases, Provider.MySqlConnector, defaultHandlers: 50);

@@ -14,12 +14,12 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// <param name="secondHolder">The holder in the other process.</param>
 internal sealed class Pause(int? at, SecondHolder secondHolder)
 {
-    private readonly List<Hold> _holds = [];
+    private readonly List<LockUse> _holds = [];
     private int _transactions;
-    private Hold? _taken;
+    private LockUse? _taken;
     private string? _seen;
 
-    public int Chances { get; private set; }
+    public int PausePoints { get; private set; }
 
     /// <summary>Gets a description of the pause point and its lock.</summary>
     public string? Moment { get; private set; }
@@ -33,7 +33,7 @@ internal sealed class Pause(int? at, SecondHolder secondHolder)
 
     public async Task UnderLockAsync(int number, bool ownsTransaction, Func<Task> run)
     {
-        var hold = _holds.Find(held => held.Number == number) ?? new Hold(number);
+        var hold = _holds.Find(held => held.Number == number) ?? new LockUse(number);
         if (!_holds.Contains(hold))
             _holds.Add(hold);
 
@@ -71,7 +71,7 @@ internal sealed class Pause(int? at, SecondHolder secondHolder)
         }
     }
 
-    public void NoteCommand() => _holds.ForEach(hold => hold.HasSentCommand |= hold.Requests > 0);
+    public void OnCommand() => _holds.ForEach(hold => hold.HasSentCommand |= hold.Requests > 0);
 
     public void AfterStep(Step step)
     {
@@ -84,7 +84,7 @@ internal sealed class Pause(int? at, SecondHolder secondHolder)
 
     public void Reach(string moment)
     {
-        foreach (var hold in _holds.Where(_ => Chances++ == at))
+        foreach (var hold in _holds.Where(_ => PausePoints++ == at))
         {
             (_taken, Moment) = (hold, $"The holder of lock{hold.Number} is paused {moment}, after {LastStep}.");
             Read(mayWait: false);
@@ -120,7 +120,7 @@ internal sealed class Pause(int? at, SecondHolder secondHolder)
         _taken = null;
     }
 
-    private sealed class Hold(int number)
+    private sealed class LockUse(int number)
     {
         public int Number => number;
 

@@ -4,13 +4,13 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>Runs the steps of a handler in one scope, and records the outcome of each.</summary>
-internal sealed class Request(Handler handler, Way way, IServiceProvider scope, Shop shop, Pause pause)
+internal sealed class Request(Handler handler, ExecutionMode way, IServiceProvider scope, Shop shop, Pause pause)
 {
     private readonly HashSet<Step> _failedOnce = new(ReferenceEqualityComparer.Instance);
     private int _savepoints;
     private int _lockDepth;
 
-    public Way Way => way;
+    public ExecutionMode Way => way;
 
     public IServiceProvider Scope => scope;
 
@@ -42,7 +42,7 @@ internal sealed class Request(Handler handler, Way way, IServiceProvider scope, 
     public Exception? FencedFailure { get; private set; }
 
     /// <summary>Gets or sets whether the remaining steps are skipped. Open blocks still complete, so a transaction around the lock tries to commit.</summary>
-    public bool IsCut { get; set; }
+    public bool SkipsRemainingSteps { get; set; }
 
     /// <summary>The rows after a <c>[Fenced]</c> handler has committed through the driver.</summary>
     public string? RowsOfEarlyCommit { get; private set; }
@@ -72,7 +72,7 @@ internal sealed class Request(Handler handler, Way way, IServiceProvider scope, 
         }
         catch (Exception failure) when (ownsTransaction)
         {
-            (FencedFailure, IsCut) = (failure, true);
+            (FencedFailure, SkipsRemainingSteps) = (failure, true);
         }
         finally
         {
@@ -83,7 +83,7 @@ internal sealed class Request(Handler handler, Way way, IServiceProvider scope, 
     public void BeforeCommand(bool isQuery)
     {
         pause.Reach("before a command");
-        pause.NoteCommand();
+        pause.OnCommand();
         if (!isQuery && FailingStep is { } step && _failedOnce.Add(step))
             throw new InjectedFault(way.RetriesFaults);
     }
@@ -95,7 +95,7 @@ internal sealed class Request(Handler handler, Way way, IServiceProvider scope, 
         return second;
     }
 
-    public void NoteCommitWithoutEf() => RowsOfEarlyCommit ??= way.OwnsTransaction && _lockDepth > 0 ? shop.ReadRows() : null;
+    public void OnCommitWithoutEf() => RowsOfEarlyCommit ??= way.OwnsTransaction && _lockDepth > 0 ? shop.ReadRows() : null;
 
     public string NewSavepointName() => $"own{++_savepoints}";
 
@@ -107,7 +107,7 @@ internal sealed class Request(Handler handler, Way way, IServiceProvider scope, 
 
     private async Task RunAsync(IReadOnlyList<Step> steps)
     {
-        foreach (var step in steps.TakeWhile(_ => !IsCut))
+        foreach (var step in steps.TakeWhile(_ => !SkipsRemainingSteps))
         {
             var tracked = way.Fencing == Fencing.FencedAttribute ? TrackedItems() : [];
             try

@@ -11,7 +11,7 @@ internal sealed class Rules(Runner runner)
     public int FencedCommits { get; private set; }
 
     /// <summary>How many paused holders have failed because a second holder had read.</summary>
-    public int Refusals { get; private set; }
+    public int Rejections { get; private set; }
 
     /// <summary>Returns the first rule that the handler violates, or null.</summary>
     /// <param name="plain">The run of the handler with plain EF Core.</param>
@@ -20,7 +20,7 @@ internal sealed class Rules(Runner runner)
     /// <param name="seed">Selects the pause point. If null, every point is tried.</param>
     public async Task<Finding?> CheckAsync(Run plain, Handler handler, Fencing fencing, int? seed)
     {
-        var alone = await runner.RunAsync(handler, new Way(fencing));
+        var alone = await runner.RunAsync(handler, new ExecutionMode(fencing));
         if (fencing == Fencing.OwnTransactions && FailsByOldSnapshot(alone))
             return null;
 
@@ -33,8 +33,8 @@ internal sealed class Rules(Runner runner)
             return new Finding(handler, fencing, "Alone, it leaves a lock held.", string.Join(", ", alone.HeldLocks));
 
         FencedCommits += fencing == Fencing.FencedAttribute && alone.Request is { OuterLocks: > 0, FencedFailure: null } ? 1 : 0;
-        var chances = Enumerable.Range(0, alone.Request.Pause.Chances);
-        foreach (var chance in seed is { } chosen ? chances.Where(chance => chance == chosen % alone.Request.Pause.Chances) : chances)
+        var chances = Enumerable.Range(0, alone.Request.Pause.PausePoints);
+        foreach (var chance in seed is { } chosen ? chances.Where(chance => chance == chosen % alone.Request.Pause.PausePoints) : chances)
         {
             if (await CheckPausedAsync(alone, handler, fencing, chance) is { } finding)
                 return finding;
@@ -54,7 +54,7 @@ internal sealed class Rules(Runner runner)
 
     private async Task<Finding?> CheckPausedAsync(Run alone, Handler handler, Fencing fencing, int chance)
     {
-        var paused = await runner.RunAsync(handler, new Way(fencing), chance);
+        var paused = await runner.RunAsync(handler, new ExecutionMode(fencing), chance);
         var moment = paused.Request.Pause.Moment;
         if (paused.Request.Pause.Violation is { } violation)
             return new Finding(handler, fencing, "The second holder has not seen the last write of the first.", $"{moment}\n{violation}");
@@ -63,7 +63,7 @@ internal sealed class Rules(Runner runner)
 
         var failures = paused.Outcomes.Select(outcome => outcome.Failure).Append(paused.Request.FencedFailure);
         if (failures.Any(ReportsLoss))
-            Refusals++;
+            Rejections++;
         else if (paused.Compare(alone) is { } difference)
             return new Finding(handler, fencing, "Paused, it differs from its run alone without a LockLostException.", $"{moment}\n{difference}");
         return null;

@@ -8,7 +8,7 @@ internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly Applications _first = new(main.Database, Start), _second = new(main.Database, Start.AddDays(1));
-    private (Handler? Handler, Way? Way) _lastRun;
+    private (Handler? Handler, ExecutionMode? Way) _lastRun;
 
     public static async Task<Runner> StartAsync(Databases databases, Provider provider) =>
         new(await Shop.CreateAsync(databases, provider), await Shop.CreateAsync(databases, provider));
@@ -17,7 +17,7 @@ internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
     /// <param name="handler">The handler.</param>
     /// <param name="way">The kind of fence to run it with.</param>
     /// <param name="pauseAt">The pause point at which a second holder arrives, or null to run the handler alone.</param>
-    public async Task<Run> RunAsync(Handler handler, Way way, int? pauseAt = null)
+    public async Task<Run> RunAsync(Handler handler, ExecutionMode way, int? pauseAt = null)
     {
         var shop = handler.Has(Settings.DatabaseOfTenant) ? tenant : main;
         try

@@ -36,7 +36,7 @@ internal sealed class SecondHolder(Func<IServiceProvider> application, Fencing f
         string? rows = null;
         try
         {
-            await Way.SendAsync(scope.ServiceProvider, fencing == Fencing.FencedAttribute, number, async () =>
+            await ExecutionMode.SendAsync(scope.ServiceProvider, fencing == Fencing.FencedAttribute, number, async () =>
             {
                 await db.Sales.CountAsync();
                 rows = shop.ReadRows();

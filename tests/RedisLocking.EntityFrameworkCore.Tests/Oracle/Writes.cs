@@ -13,7 +13,7 @@ internal static class Writes
     public static Operation Buy { get; } =
         new("db.Items.Where(#).ExecuteUpdate~(Stock - 1)", call => SetAsync(call, call.Row(call.Db.Items), item => item.Stock, item => item.Stock - 1));
 
-    public static Operation Beside { get; } = new("if (not in own transaction) { second.Items.Single~(#).Stock--; second.SaveChanges~() }", BuyBesideAsync);
+    public static Operation BuyInSecondContext { get; } = new("if (not in own transaction) { second.Items.Single~(#).Stock--; second.SaveChanges~() }", BuyInSecondContextAsync);
 
     /// <summary>Gets the writes that bypass the change tracker.</summary>
     public static Operation[] Direct { get; } =
@@ -32,7 +32,7 @@ internal static class Writes
         new($"if (in own transaction) connection.Execute~(\"{BuySql}#\", transaction.GetDbTransaction())", BuyWithoutEfAsync),
         new("if (in own transaction) { second.UseTransaction~(transaction.GetDbTransaction()); second.Items.Single~(#).Stock--; second.SaveChanges~() }",
             JoinAsync),
-        Beside,
+        BuyInSecondContext,
     ];
 
     public static Operation[] Failing { get; } =
@@ -87,7 +87,7 @@ internal static class Writes
     }
 
     // While another transaction is open, plain EF Core would wait for it.
-    private static async Task<object?> BuyBesideAsync(Call call)
+    private static async Task<object?> BuyInSecondContextAsync(Call call)
     {
         if (call.Request.Transaction is not null || Request.IsInScope)
             return "skipped";

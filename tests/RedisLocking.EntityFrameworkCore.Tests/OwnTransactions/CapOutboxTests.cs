@@ -14,7 +14,7 @@ public sealed class CapOutboxTests(Databases databases) : LockedShopTest(databas
     private readonly Broker _broker = new();
 
     [Fact]
-    public async Task A_message_is_sent_for_a_committed_sale_and_none_for_a_refused_one()
+    public async Task CAP_sends_a_message_for_a_committed_sale_but_not_for_a_rejected_one()
     {
         using var host = await StartAsync();
 
@@ -32,7 +32,7 @@ public sealed class CapOutboxTests(Databases databases) : LockedShopTest(databas
     }
 
     [Fact]
-    public async Task Under_Fenced_its_commit_is_reported_once()
+    public async Task CAP_commit_inside_a_fenced_handler_is_logged_once()
     {
         using var host = await StartAsync();
 

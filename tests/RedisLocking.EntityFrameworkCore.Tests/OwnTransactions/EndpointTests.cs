@@ -11,7 +11,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 public sealed class EndpointTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {
     [Fact]
-    public async Task A_write_before_an_error_stays()
+    public async Task Locked_endpoint_keeps_a_write_that_precedes_an_error_response()
     {
         var status = await PostAsync(async db =>
         {
@@ -24,7 +24,7 @@ public sealed class EndpointTests(Databases databases) : LockedShopTest(database
     }
 
     [Fact]
-    public async Task A_write_behind_a_later_holder_is_answered_with_503()
+    public async Task Locked_endpoint_returns_503_if_a_newer_holder_has_written()
     {
         var status = await PostAsync(async db =>
         {
@@ -42,7 +42,7 @@ public sealed class EndpointTests(Databases databases) : LockedShopTest(database
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Unsaved_changes_keep_the_lock_through_the_middleware_and_not_beyond_the_answer(bool saves)
+    public async Task Unsaved_changes_hold_the_lock_during_middleware_but_not_after_the_response(bool saves)
     {
         ILockProvider locks = null!;
         var isFreeAtEnd = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);

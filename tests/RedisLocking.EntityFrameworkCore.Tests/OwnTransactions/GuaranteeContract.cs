@@ -155,7 +155,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     {
         StartModules(recordsOnAcquire: false);
 
-        await ShouldRefuseAsync(
+        await ShouldRejectAsync(
             () => LockedAsync(() => Module.Add(new Product { Id = -Id }).Context.SaveChangesAsync(), new FencedSell(Id)),
             "ModuleDb cannot write or begin a transaction inside a handler that is fenced with ShopDb");
     }

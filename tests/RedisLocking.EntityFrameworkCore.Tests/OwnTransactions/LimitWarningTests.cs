@@ -9,7 +9,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 public sealed class LimitWarningTests(Databases databases) : LockedShopTest(databases, Provider.PostgreSql)
 {
     [Fact]
-    public async Task A_context_that_may_not_write_the_fence_table_is_reported()
+    public async Task Missing_permission_on_the_fence_table_is_logged_with_its_remedy()
     {
         await TestDatabase.ScalarAsync(Db, $"CREATE ROLE reader{Id}; GRANT SELECT ON products TO reader{Id}");
         Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Options=-c role=reader{Id}" });
@@ -21,7 +21,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     }
 
     [Fact]
-    public async Task A_name_that_the_database_cannot_encode_is_reported()
+    public async Task Lock_name_that_the_database_cannot_encode_is_logged_with_its_remedy()
     {
         var western = await Databases.NewAsync(Provider.PostgreSql);
         var name = new NpgsqlConnectionStringBuilder(western.ConnectionString).Database;
@@ -35,7 +35,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     }
 
     [Fact]
-    public async Task A_claim_that_waits_for_the_transaction_of_an_earlier_holder_is_reported()
+    public async Task Timeout_while_waiting_for_a_previous_holder_is_logged_with_its_remedy()
     {
         Start();
         Db.Database.SetCommandTimeout(1);
@@ -49,7 +49,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     }
 
     [Fact]
-    public async Task A_refusal_that_is_an_error_of_serialization_is_reported()
+    public async Task Serialization_failure_caused_by_a_newer_holder_is_logged_with_its_remedy()
     {
         Start();
 
@@ -65,7 +65,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     }
 
     [Fact]
-    public async Task An_error_in_the_SQL_of_the_application_is_not_blamed_on_the_fence()
+    public async Task Error_in_application_SQL_logs_no_fence_warning()
     {
         Start();
 
@@ -75,7 +75,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     }
 
     [Fact]
-    public async Task A_conflict_of_two_serializable_transactions_is_not_blamed_on_the_fence()
+    public async Task Conflict_between_two_serializable_transactions_logs_no_fence_warning()
     {
         Start();
         var other = Own(Database.NewShop());
@@ -98,11 +98,11 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     [Theory]
     [InlineData(null)]
     [InlineData(IsolationLevel.RepeatableRead)]
-    public async Task Reads_of_two_contexts_under_a_read_lock_are_reported(IsolationLevel? level)
+    public async Task Reads_by_two_contexts_under_a_read_lock_log_a_warning(IsolationLevel? level)
     {
         Start();
 
-        await LockedAsync(() => Task.WhenAll(ReadAsync(Db), ReadAsync(NewContext())), new Look(Id));
+        await LockedAsync(() => Task.WhenAll(ReadAsync(Db), ReadAsync(NewContext())), new Inspect(Id));
 
         Log.CountEvent(116).ShouldBe(1);
 
@@ -118,12 +118,12 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     [InlineData(2, null, 1)]
     [InlineData(2, IsolationLevel.ReadCommitted, 1)]
     [InlineData(2, IsolationLevel.RepeatableRead, 0)]
-    public async Task Reads_under_a_read_lock_that_can_see_different_data_are_reported(int reads, IsolationLevel? level, int warnings)
+    public async Task Reads_under_a_read_lock_log_a_warning_only_if_they_can_see_different_data(int reads, IsolationLevel? level, int warnings)
     {
         Start();
 
         for (var request = 0; request < 2; request++)
-            await LockedAsync(ReadAsync, new Look(Id));
+            await LockedAsync(ReadAsync, new Inspect(Id));
 
         Log.CountEvent(116).ShouldBe(warnings);
 
@@ -136,13 +136,13 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     }
 
     [Fact]
-    public async Task Reads_under_a_permit_or_in_a_serializable_scope_are_not_reported()
+    public async Task Reads_under_a_permit_or_in_a_serializable_scope_log_no_warning()
     {
         Start();
 
         await LockedAsync(ReadTwiceAsync, new Mail(Id));
         using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
-            await LockedAsync(ReadTwiceAsync, new Look(Id));
+            await LockedAsync(ReadTwiceAsync, new Inspect(Id));
 
         Log.CountEvent(116).ShouldBe(0);
 

@@ -42,7 +42,7 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
     protected sealed record Sell(int Id);
 
     [Locked("product:{Id}", Mode = LockMode.Read)]
-    protected sealed record Look(int Id);
+    protected sealed record Inspect(int Id);
 
     [Locked("product:{Id}", Mode = LockMode.Write)]
     protected sealed record Rewrite(int Id);

@@ -11,7 +11,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
 
     [Theory]
     [MemberData(nameof(Ways))]
-    public async Task A_write_is_committed_at_once_and_refused_after_a_later_holder(string way, bool retries)
+    public async Task Locked_write_commits_immediately_and_is_rejected_after_a_newer_holder(string way, bool retries)
     {
         Start(database: Database with { Retries = retries });
 
@@ -21,8 +21,8 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
             await StockShouldBeAsync(99);
             await BuyElsewhereAsync(Later);
 
-            var refusal = await Should.ThrowAsync<Exception>(() => WriteAsync(way));
-            (refusal is RetryLimitExceededException ? refusal.GetBaseException() : refusal).ShouldBeOfType<LockLostException>();
+            var rejection = await Should.ThrowAsync<Exception>(() => WriteAsync(way));
+            (rejection is RetryLimitExceededException ? rejection.GetBaseException() : rejection).ShouldBeOfType<LockLostException>();
         });
 
         await StockShouldBeAsync(98);
@@ -30,7 +30,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     }
 
     [Fact]
-    public async Task A_read_refuses_an_earlier_holder_even_if_its_transaction_is_rolled_back()
+    public async Task Read_rejects_the_previous_holder_even_if_its_transaction_is_rolled_back()
     {
         Start();
 
@@ -44,7 +44,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     }
 
     [Fact]
-    public async Task Work_that_does_not_use_the_context_claims_nothing()
+    public async Task Handler_that_does_not_use_the_context_records_no_token()
     {
         Start();
 
@@ -56,7 +56,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_lock_inside_a_transaction_is_held_until_that_ends_and_serves_later_requests(bool commits)
+    public async Task Lock_acquired_in_a_transaction_is_held_until_it_ends_and_is_reused_by_later_requests(bool commits)
     {
         Start();
         await using (var transaction = await Db.Database.BeginTransactionAsync())
@@ -74,7 +74,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     }
 
     [Fact]
-    public async Task A_handler_that_only_adds_keeps_its_lock_until_the_context_is_disposed()
+    public async Task Handler_that_only_adds_entities_in_a_transaction_holds_its_lock_until_the_context_is_disposed()
     {
         Start();
         var db = NewContext();
@@ -90,7 +90,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Changes_that_are_saved_after_the_lock_are_still_fenced(bool hasRival)
+    public async Task Changes_that_are_saved_after_the_handler_are_still_fenced(bool hasOtherHolder)
     {
         Start();
         FakeLease? later = null;
@@ -103,15 +103,15 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
             });
         }
 
-        if (hasRival)
+        if (hasOtherHolder)
             await BuyElsewhereAsync(later!);
 
-        await (hasRival ? Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync()) : (Task)Db.SaveChangesAsync());
-        await StockShouldBeAsync(hasRival ? 99 : 80);
+        await (hasOtherHolder ? Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync()) : (Task)Db.SaveChangesAsync());
+        await StockShouldBeAsync(hasOtherHolder ? 99 : 80);
     }
 
     [Fact]
-    public async Task The_lock_of_a_request_also_guards_a_fenced_request_inside_it()
+    public async Task Outer_lock_also_guards_a_nested_fenced_request()
     {
         Start();
 
@@ -126,7 +126,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     }
 
     [Fact]
-    public async Task A_locked_request_can_create_the_database()
+    public async Task Locked_request_can_create_the_database()
     {
         Start(database: await Databases.NewAsync(Database.Provider));
 
@@ -141,7 +141,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 0)]
-    public async Task Without_the_option_a_lock_that_ends_before_its_transaction_is_reported_once(bool isGuarded, int warnings)
+    public async Task Lock_released_before_its_transaction_ends_is_logged_once_without_the_automatic_fence(bool isGuarded, int warnings)
     {
         Start(guards: false);
 
@@ -156,13 +156,13 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     }
 
     [Fact]
-    public async Task What_the_fence_cannot_cover_is_reported()
+    public async Task Work_outside_of_the_guarantee_logs_warnings()
     {
         Start();
 
         await Db.Products.FindAsync(Id);
         await LockedAsync(() => BuyAsync(Db));
-        await LockedAsync(() => BuyAsync(Db), new Look(Id));
+        await LockedAsync(() => BuyAsync(Db), new Inspect(Id));
         await LockedAsync(() => Db.Database.ExecuteSqlAsync(FormattableStringFactory.Create(
             Database.Begin + "; UPDATE products SET stock = stock - 1 WHERE id = {0}; COMMIT", Id)));
 

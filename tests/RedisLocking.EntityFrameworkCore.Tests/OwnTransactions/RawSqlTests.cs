@@ -17,7 +17,7 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
     [InlineData("CREATE TEMP TABLE copy AS SELECT * FROM products", false)]
     [InlineData("VACUUM", false)]
     [InlineData("BEGIN; COMMIT", false)]
-    public async Task Only_a_write_gets_a_transaction(string sql, bool getsOne)
+    public async Task Only_raw_SQL_that_writes_gets_a_hidden_transaction(string sql, bool getsOne)
     {
         Start();
         bool? hadOne = null;
@@ -33,7 +33,7 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
     [Theory]
     [InlineData(null)]
     [InlineData("hint")]
-    public async Task The_command_of_a_query_with_raw_SQL_is_unchanged(string? tag)
+    public async Task Command_text_of_a_raw_SQL_query_is_unchanged(string? tag)
     {
         Start();
 
@@ -53,7 +53,7 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
     [Theory]
     [InlineData("PRAGMA foreign_keys = OFF; DELETE FROM products WHERE id = 0")]
     [InlineData("CREATE TEMP TABLE other_copy AS SELECT * FROM products")]
-    public async Task SQL_without_a_transaction_is_checked_beforehand_and_reported(string sql)
+    public async Task Raw_SQL_that_cannot_have_a_transaction_is_checked_beforehand_and_logged(string sql)
     {
         Start();
 
@@ -68,19 +68,19 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
     }
 
     [Fact]
-    public async Task A_rollback_to_a_savepoint_is_not_reported_and_a_raw_write_under_a_read_lock_is()
+    public async Task Raw_write_under_a_read_lock_is_logged_but_a_rollback_to_a_savepoint_is_not()
     {
         Start();
 
         await using (await Db.Database.BeginTransactionAsync())
             await LockedAsync(() => Db.Database.ExecuteSqlRawAsync("SAVEPOINT one; ROLLBACK TO SAVEPOINT one"));
-        await LockedAsync(() => BuyInSqlAsync(Db), new Look(Id));
+        await LockedAsync(() => BuyInSqlAsync(Db), new Inspect(Id));
 
         (Log.CountEvent(105), Log.CountEvent(106)).ShouldBe((0, 1));
     }
 
     [Fact]
-    public async Task Without_the_fence_table_raw_SQL_is_reported_and_a_save_fails()
+    public async Task Without_a_fence_table_raw_SQL_is_logged_and_a_save_fails()
     {
         Start(database: await Databases.NewAsync(Provider.Sqlite));
         await Db.Database.ExecuteSqlRawAsync("CREATE TABLE products (id INTEGER PRIMARY KEY, stock INTEGER)");
@@ -95,7 +95,7 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
     }
 
     [Fact]
-    public async Task Raw_SQL_of_a_second_context_beside_a_fenced_transaction_is_reported()
+    public async Task Raw_SQL_of_a_second_context_outside_of_the_fenced_transaction_is_logged()
     {
         Start(guards: false);
 

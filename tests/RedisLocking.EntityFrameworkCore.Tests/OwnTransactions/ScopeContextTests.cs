@@ -7,7 +7,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 public sealed class ScopeContextTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {
     [Fact]
-    public async Task A_message_creates_no_context_whose_tenant_may_not_be_chosen_yet()
+    public async Task Message_does_not_create_a_context_whose_tenant_might_not_be_selected_yet()
     {
         var created = 0;
         StartWith(services => services.AddPooledDbContextFactory<ShopDb>(Database.Configure).AddScoped(scope =>
@@ -24,7 +24,7 @@ public sealed class ScopeContextTests(Databases databases) : LockedShopTest(data
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_lock_waits_for_the_saves_of_two_contexts(bool savesShopFirst)
+    public async Task Lock_is_held_until_both_contexts_have_saved(bool savesShopFirst)
     {
         StartWith(services => services.AddDbContext<ShopDb>(Database.Configure).AddDbContext<OtherDb>(Database.Configure)
             .AddFencing<OtherDb>(options => options.GuardOwnTransactions = true));
@@ -43,7 +43,7 @@ public sealed class ScopeContextTests(Databases databases) : LockedShopTest(data
     }
 
     [Fact]
-    public async Task The_save_of_a_factory_context_by_the_request_around_is_reported()
+    public async Task Save_of_a_factory_context_by_the_enclosing_request_is_logged()
     {
         Start();
         var db = NewContext();

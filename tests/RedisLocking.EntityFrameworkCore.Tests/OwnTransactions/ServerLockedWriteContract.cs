@@ -6,7 +6,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 public abstract class ServerLockedWriteContract(Databases databases, Provider provider) : LockedShopTest(databases, provider)
 {
     [Fact]
-    public async Task A_commit_is_refused_if_a_later_holder_has_read_since_the_writes()
+    public async Task Commit_is_rejected_if_a_newer_holder_has_read_since_the_writes()
     {
         Start();
 
@@ -14,7 +14,7 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
         {
             await using var transaction = await Db.Database.BeginTransactionAsync();
             await BuyAsync(Db);
-            await ClaimElsewhereAsync(Later);
+            await RecordTokenElsewhereAsync(Later);
 
             await Should.ThrowAsync<LockLostException>(() => transaction.CommitAsync());
             await Should.ThrowAsync<LockLostException>(() => transaction.CommitAsync());
@@ -26,7 +26,7 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_second_context_commits_beside_the_open_transaction_of_the_first(bool beginsBeforeLock)
+    public async Task Second_context_commits_while_the_transaction_of_the_first_is_open(bool beginsBeforeLock)
     {
         Start();
         if (beginsBeforeLock)
@@ -48,7 +48,7 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_scope_keeps_the_lock_that_is_taken_inside_it_or_that_is_reported(bool guards)
+    public async Task TransactionScope_holds_a_lock_acquired_inside_it_or_logs_a_warning(bool guards)
     {
         Start(guards);
         using (var scope = NewTransactionScope())
@@ -64,7 +64,7 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
     }
 
     [Fact]
-    public async Task A_scope_under_the_lock_loses_no_claim_and_is_refused_after_a_later_holder()
+    public async Task TransactionScope_under_the_lock_keeps_the_recorded_token_and_is_rejected_after_a_newer_holder()
     {
         Start();
 
@@ -72,8 +72,8 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
         {
             using (NewTransactionScope())
                 await Db.Products.CountAsync();
-            await Should.ThrowAsync<LockLostException>(() => ClaimElsewhereAsync(new FakeLease(Held.Name, Held.FencingToken.Value - 1)));
-            await ClaimElsewhereAsync(Later);
+            await Should.ThrowAsync<LockLostException>(() => RecordTokenElsewhereAsync(new FakeLease(Held.Name, Held.FencingToken.Value - 1)));
+            await RecordTokenElsewhereAsync(Later);
 
             using (NewTransactionScope())
                 await Should.ThrowAsync<LockLostException>(() => BuyAsync(Db));
@@ -83,7 +83,7 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
     }
 
     [Fact]
-    public async Task A_loop_over_buffered_raw_SQL_can_save()
+    public async Task Loop_over_a_buffered_raw_query_can_save()
     {
         Start(database: Database with { Retries = true });
 
@@ -103,7 +103,7 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
     private static TransactionScope NewTransactionScope() => new(
         TransactionScopeOption.Required, new TransactionOptions { IsolationLevel = IsolationLevel.ReadCommitted }, TransactionScopeAsyncFlowOption.Enabled);
 
-    protected async Task ClaimElsewhereAsync(ILockLease lease)
+    protected async Task RecordTokenElsewhereAsync(ILockLease lease)
     {
         await using var db = Database.NewShop();
         await using var transaction = await db.Database.BeginTransactionAsync();
@@ -118,7 +118,7 @@ public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : Serv
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_function_in_a_query_is_fenced(bool retries)
+    public async Task Function_that_writes_inside_a_query_is_fenced(bool retries)
     {
         await TestDatabase.ScalarAsync(
             Db, "CREATE OR REPLACE FUNCTION buy(int) RETURNS int LANGUAGE sql AS 'UPDATE products SET stock = stock - 1 WHERE id = $1 RETURNING 1'");
@@ -128,7 +128,7 @@ public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : Serv
         {
             await BuyInQueryAsync();
             await StockShouldBeAsync(99);
-            await ClaimElsewhereAsync(Later);
+            await RecordTokenElsewhereAsync(Later);
             (await Should.ThrowAsync<Exception>(BuyInQueryAsync)).GetBaseException().ShouldBeOfType<LockLostException>();
         });
 
@@ -138,7 +138,7 @@ public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : Serv
     }
 
     [Fact]
-    public async Task A_context_that_can_only_read_works_as_before()
+    public async Task Read_only_context_still_works_under_a_lock()
     {
         Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Options=-c default_transaction_read_only=on" });
 
@@ -157,7 +157,7 @@ public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : Serv
     }
 
     [Fact]
-    public async Task A_write_in_a_transaction_that_EF_does_not_know_works_and_is_reported()
+    public async Task Write_in_a_transaction_that_bypasses_EF_Core_succeeds_and_is_logged()
     {
         Start();
         await Db.Database.OpenConnectionAsync();
@@ -175,7 +175,7 @@ public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : Serv
 public sealed class MySqlConnectorServerLockedWriteTests(Databases databases) : ServerLockedWriteContract(databases, Provider.MySqlConnector)
 {
     [Fact]
-    public async Task A_write_after_an_implicit_commit_is_still_fenced()
+    public async Task Write_after_an_implicit_commit_is_still_fenced()
     {
         Start();
 
@@ -183,7 +183,7 @@ public sealed class MySqlConnectorServerLockedWriteTests(Databases databases) : 
         {
             await using var transaction = await Db.Database.BeginTransactionAsync();
             await Db.Database.ExecuteSqlRawAsync("CREATE TABLE IF NOT EXISTS scratch (id int)");
-            await ClaimElsewhereAsync(Later);
+            await RecordTokenElsewhereAsync(Later);
             await Should.ThrowAsync<LockLostException>(async () =>
             {
                 await BuyInBulkAsync(Db);

@@ -21,7 +21,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
         {
             await using var transaction = hasTransaction ? await Db.Database.BeginTransactionAsync() : null;
             await Db.Products.CountAsync();
-            await OutsideOfTheFlow.RunAsync(async () =>
+            await SeparateAsyncFlow.RunAsync(async () =>
             {
                 await waiting.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
                 return await waiting.Products.CountAsync();
@@ -114,7 +114,7 @@ public sealed class MySqlConnectorSnapshotTests(Databases databases) : SnapshotT
         var options = new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted };
         using var scope = new TransactionScope(TransactionScopeOption.Required, options, TransactionScopeAsyncFlowOption.Enabled);
         await Db.Products.CountAsync();
-        await OutsideOfTheFlow.RunAsync(() => Own(Database.NewShop()).Add(new Product { Id = -Id }).Context.SaveChangesAsync());
+        await SeparateAsyncFlow.RunAsync(() => Own(Database.NewShop()).Add(new Product { Id = -Id }).Context.SaveChangesAsync());
 
         await LockedAsync(async () => (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBe(!usesXa));
 

@@ -8,7 +8,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 public sealed class SqliteLimitWarningTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {
     [Fact]
-    public async Task A_reader_that_waits_for_a_writer_is_reported()
+    public async Task Read_that_times_out_behind_a_SQLite_writer_logs_a_warning()
     {
         Start();
         Db.Database.SetCommandTimeout(1);
@@ -22,17 +22,17 @@ public sealed class SqliteLimitWarningTests(Databases databases) : LockedShopTes
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_wait_that_fails_while_the_transaction_keeps_another_lock_is_reported(bool hasTransaction)
+    public async Task Failed_wait_while_the_transaction_holds_another_lock_logs_a_warning(bool hasTransaction)
     {
         Start();
-        await using var rival = await Locks.Mutex($"order:{Id}").AcquireAsync(TimeSpan.Zero);
+        await using var otherHolder = await Locks.Mutex($"order:{Id}").AcquireAsync(TimeSpan.Zero);
         await using var transaction = hasTransaction ? await Db.Database.BeginTransactionAsync() : null;
         await LockedAsync(() => BuyAsync(Db));
 
         var waiting = LockedAsync(() => Task.CompletedTask, new Ship(Id));
         Time.Advance(TimeSpan.FromSeconds(2));
 
-        await Should.ThrowAsync<LockConflictException>(waiting.WithPatience());
+        await Should.ThrowAsync<LockConflictException>(waiting.WithTestTimeout());
         Log.CountEvent(120).ShouldBe(hasTransaction ? 1 : 0);
     }
 

@@ -14,7 +14,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     [InlineData("AddDbContext")]
     [InlineData("AddDbContextPool")]
     [InlineData("AddDbContextFactory")]
-    public async Task A_transaction_that_was_handed_out_before_the_lock_keeps_it_and_holds_its_row(string registration)
+    public async Task Transaction_handed_out_before_the_lock_holds_the_lock_and_its_fence_row(string registration)
     {
         StartWith(registration);
         await using var transaction = await Db.Database.BeginTransactionAsync();
@@ -29,7 +29,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     }
 
     [Fact]
-    public async Task A_request_that_uses_no_database_creates_no_context_that_depends_on_its_scope()
+    public async Task Request_that_uses_no_database_creates_no_scope_dependent_context()
     {
         StartWith("AddDbContext");
 
@@ -39,7 +39,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     }
 
     [Fact]
-    public async Task A_context_that_has_sent_nothing_returns_to_its_pool()
+    public async Task Context_that_has_sent_no_command_is_returned_to_its_pool()
     {
         var services = Build(new ServiceCollection().AddPooledDbContextFactory<ShopDb>(Database.Configure).AddFencing<ShopDb>());
         var pool = services.GetRequiredService<IDbContextFactory<ShopDb>>();
@@ -53,7 +53,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     }
 
     [Fact]
-    public async Task A_transaction_of_the_driver_is_refused_when_a_stale_holder_joins_it()
+    public async Task Stale_holder_cannot_join_a_driver_transaction()
     {
         Start();
         await Db.Database.OpenConnectionAsync();
@@ -67,7 +67,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     }
 
     [Fact]
-    public async Task A_scope_holds_the_row_from_its_first_query_on()
+    public async Task TransactionScope_checks_the_fence_row_at_its_first_query()
     {
         Start();
 
@@ -81,7 +81,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     }
 
     [Fact]
-    public async Task Changes_that_were_cleared_do_not_bind_a_later_save_to_their_lease()
+    public async Task Cleared_changes_do_not_tie_a_later_save_to_their_lease()
     {
         Start();
         FakeLease later = null!;

@@ -6,11 +6,11 @@ namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 public sealed class OtherConnectionsTests
 {
     [Fact]
-    public void The_search_covers_the_projects_of_the_application_and_no_package()
+    public void Connection_check_inspects_application_projects_but_not_packages()
     {
         var (project, package) = (typeof(Program).Assembly, typeof(NpgsqlDbContextOptionsBuilderExtensions).Assembly);
 
-        var searched = OtherConnections.AssembliesAround(typeof(ShopDb)).ToList();
+        var searched = OtherConnections.GetApplicationAssemblies(typeof(ShopDb)).ToList();
 
         searched.ShouldBe([typeof(ShopDb).Assembly, project], ignoreOrder: true, $"{package.GetName().Name} opens connections too.");
     }

@@ -15,23 +15,23 @@ public sealed class SetUpTests
 
     private static readonly Dictionary<string, Action<IServiceCollection>> Contexts = new()
     {
-        ["AddDbContext"] = services => services.AddDbContext<ShopDb>(options => options.UseSqlite().AmongMany()),
-        ["AddDbContextPool"] = services => services.AddDbContextPool<ShopDb>(options => options.UseSqlite().AmongMany()),
-        ["AddDbContextFactory"] = services => services.AddDbContextFactory<ShopDb>(options => options.UseSqlite().AmongMany()),
-        ["AddPooledDbContextFactory"] = services => services.AddPooledDbContextFactory<ShopDb>(options => options.UseSqlite().AmongMany()),
+        ["AddDbContext"] = services => services.AddDbContext<ShopDb>(options => options.UseSqlite().IgnoreManyProviders()),
+        ["AddDbContextPool"] = services => services.AddDbContextPool<ShopDb>(options => options.UseSqlite().IgnoreManyProviders()),
+        ["AddDbContextFactory"] = services => services.AddDbContextFactory<ShopDb>(options => options.UseSqlite().IgnoreManyProviders()),
+        ["AddPooledDbContextFactory"] = services => services.AddPooledDbContextFactory<ShopDb>(options => options.UseSqlite().IgnoreManyProviders()),
     };
 
     public static TheoryData<string> Registrations => [.. Contexts.Keys];
 
     [Theory]
     [MemberData(nameof(Registrations))]
-    public async Task The_order_of_the_registrations_does_not_matter(string registration)
+    public async Task Fencing_works_in_any_registration_order(string registration)
     {
         Action<IServiceCollection>[] others = [Contexts[registration], services => services.AddRedisLocking(_ => { }), services => services.AddTestLocking()];
-        for (var place = 0; place <= others.Length; place++)
+        for (var position = 0; position <= others.Length; position++)
         {
             var services = new ServiceCollection();
-            foreach (var add in others[..place].Append(services => services.AddFencing<ShopDb>()).Concat(others[place..]))
+            foreach (var add in others[..position].Append(services => services.AddFencing<ShopDb>()).Concat(others[position..]))
                 add(services);
             await using var provider = services.BuildServiceProvider(validateScopes: true);
 
@@ -44,7 +44,7 @@ public sealed class SetUpTests
     [InlineData("declined")]
     [InlineData("own store before")]
     [InlineData("own store after")]
-    public async Task Another_store_stays_and_is_refused_for_fenced_answers(string how)
+    public async Task Custom_response_store_is_preserved_and_is_rejected_for_fenced_idempotent_endpoints(string how)
     {
         await using var locks = new InMemoryLockProvider();
         var services = new ServiceCollection().AddSingleton<ILockProvider>(locks);
@@ -60,27 +60,27 @@ public sealed class SetUpTests
     }
 
     [Fact]
-    public void Without_StoreAnswers_and_RemoveOldRows_nothing_is_registered_for_them() =>
+    public void No_store_or_cleanup_is_registered_without_StoreAnswers_and_RemoveOldRows() =>
         new ServiceCollection().AddFencing<ShopDb>(options => options.StoreAnswers = false)
             .ShouldNotContain(service => service.ServiceType == typeof(IAnswerStore) || service.ServiceType == typeof(IHostedService));
 
     [Fact]
-    public void A_missing_AddFencing_is_named() => Refusal<ShopDb>(new ServiceCollection()).ShouldContain("services.AddFencing<ShopDb>()");
+    public void Setup_check_reports_a_missing_fence_registration() => GetSetUpError<ShopDb>(new ServiceCollection()).ShouldContain("services.AddFencing<ShopDb>()");
 
     [Fact]
-    public void A_missing_context_is_named() => Refusal<ShopDb>(new ServiceCollection().AddFencing<ShopDb>()).ShouldContain("Call AddDbContext");
+    public void Setup_check_reports_a_missing_context_registration() => GetSetUpError<ShopDb>(new ServiceCollection().AddFencing<ShopDb>()).ShouldContain("Call AddDbContext");
 
     [Fact]
-    public void A_missing_AddLockingTables_is_named() =>
-        Refusal<DbContext>(new ServiceCollection().AddFencing<DbContext>().AddDbContext<DbContext>(options => options.UseSqlite().AmongMany()))
+    public void Setup_check_reports_a_missing_AddLockingTables_call() =>
+        GetSetUpError<DbContext>(new ServiceCollection().AddFencing<DbContext>().AddDbContext<DbContext>(options => options.UseSqlite().IgnoreManyProviders()))
             .ShouldContain("Call modelBuilder.AddLockingTables()");
 
     [Fact]
-    public void A_context_that_ignores_the_options_of_the_container_is_told_to_call_UseFencing() =>
-        Refusal<SelfMadeDb>(new ServiceCollection().AddFencing<SelfMadeDb>().AddDbContext<SelfMadeDb>()).ShouldContain("call UseFencing()");
+    public void Setup_check_recommends_UseFencing_if_the_context_ignores_the_container_options() =>
+        GetSetUpError<SelfMadeDb>(new ServiceCollection().AddFencing<SelfMadeDb>().AddDbContext<SelfMadeDb>()).ShouldContain("call UseFencing()");
 
     [Fact]
-    public async Task The_start_fails_if_GuardOwnTransactions_does_not_reach_the_context()
+    public async Task Startup_fails_if_GuardOwnTransactions_cannot_configure_the_context()
     {
         await using var services = new ServiceCollection().AddDbContext<SelfMadeDb>()
             .AddFencing<SelfMadeDb>(options => options.GuardOwnTransactions = true).BuildServiceProvider();
@@ -90,22 +90,22 @@ public sealed class SetUpTests
     }
 
     [Fact]
-    public void A_required_column_that_a_loop_has_added_is_named() =>
-        Refusal<AuditedDb>(new ServiceCollection().AddFencing<AuditedDb>().AddDbContext<AuditedDb>(options => options.UseSqlite().AmongMany()))
+    public void Setup_check_reports_a_required_column_added_to_the_fence_table() =>
+        GetSetUpError<AuditedDb>(new ServiceCollection().AddFencing<AuditedDb>().AddDbContext<AuditedDb>(options => options.UseSqlite().IgnoreManyProviders()))
             .ShouldContain("has the required column 'Revision'");
 
     [Fact]
-    public void Another_transaction_manager_is_named() => Refusal<ShopDb>(new ServiceCollection().AddFencing<ShopDb>()
-        .AddDbContext<ShopDb>(options => options.UseSqlite().AmongMany().ReplaceService<IDbContextTransactionManager, OtherManager>()))
+    public void Setup_check_reports_a_replaced_transaction_manager() => GetSetUpError<ShopDb>(new ServiceCollection().AddFencing<ShopDb>()
+        .AddDbContext<ShopDb>(options => options.UseSqlite().IgnoreManyProviders().ReplaceService<IDbContextTransactionManager, OtherManager>()))
             .ShouldContain("has registered OtherManager");
 
     [Fact]
-    public void A_transaction_manager_of_an_earlier_extension_is_reported()
+    public void Transaction_manager_of_another_extension_is_logged()
     {
         using var log = new RecordedLog(LogLevel.Warning);
         using var services = new ServiceCollection().AddSingleton<ILoggerFactory>(log)
             .AddDbContext<ShopDb>(options =>
-                ((IDbContextOptionsBuilderInfrastructure)options.UseSqlite().AmongMany()).AddOrUpdateExtension(new OtherExtension()))
+                ((IDbContextOptionsBuilderInfrastructure)options.UseSqlite().IgnoreManyProviders()).AddOrUpdateExtension(new OtherExtension()))
             .AddFencing<ShopDb>().BuildServiceProvider();
 
         Fenced.CheckSetUp(services);
@@ -114,7 +114,7 @@ public sealed class SetUpTests
     }
 
     [Fact]
-    public void A_context_that_needs_a_request_does_not_stop_the_start()
+    public void Context_that_needs_a_request_does_not_fail_startup()
     {
         using var services = new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(_ => throw new InvalidOperationException("No tenant."))
             .BuildServiceProvider();
@@ -123,18 +123,18 @@ public sealed class SetUpTests
     }
 
     [Fact]
-    public void The_InMemory_provider_is_refused()
+    public void InMemory_provider_is_rejected()
     {
-        using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseInMemoryDatabase("shop").AmongMany().Options);
+        using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseInMemoryDatabase("shop").IgnoreManyProviders().Options);
         const string Reason = "does not support the provider 'Microsoft.EntityFrameworkCore.InMemory'. Use PostgreSQL";
 
         Should.Throw<InvalidOperationException>(() => db.GuardAsync(FakeLease.New())).Message.ShouldContain(Reason);
-        Refusal<ShopDb>(new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(options => options.UseInMemoryDatabase("shop").AmongMany()))
+        GetSetUpError<ShopDb>(new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(options => options.UseInMemoryDatabase("shop").IgnoreManyProviders()))
             .ShouldContain(Reason);
     }
 
     [Fact]
-    public void Options_are_set_once()
+    public void Fencing_options_can_be_configured_only_once()
     {
         var services = new ServiceCollection().AddFencing<ShopDb>();
 
@@ -146,7 +146,7 @@ public sealed class SetUpTests
     [InlineData(0)]
     [InlineData(99)]
     [InlineData(86_400_001)]
-    public void An_idle_limit_outside_its_range_is_refused(int milliseconds)
+    public void Idle_limit_outside_of_its_range_throws(int milliseconds)
     {
         var limit = TimeSpan.FromMilliseconds(milliseconds);
 
@@ -155,11 +155,11 @@ public sealed class SetUpTests
     }
 
     [Fact]
-    public async Task A_database_that_does_not_answer_is_an_outage()
+    public async Task Unreachable_database_is_reported_as_an_outage()
     {
-        using var deaf = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        deaf.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        var closed = new TestDatabase(Provider.PostgreSql, $"Host=127.0.0.1;Port={((IPEndPoint)deaf.LocalEndPoint!).Port};Username=shop");
+        using var unresponsive = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        unresponsive.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var closed = new TestDatabase(Provider.PostgreSql, $"Host=127.0.0.1;Port={((IPEndPoint)unresponsive.LocalEndPoint!).Port};Username=shop");
         foreach (var database in new[] { closed, closed with { Retries = true } })
         {
             await using var services = new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(database.Configure).BuildServiceProvider();
@@ -169,7 +169,7 @@ public sealed class SetUpTests
         }
     }
 
-    private static string Refusal<TContext>(IServiceCollection services)
+    private static string GetSetUpError<TContext>(IServiceCollection services)
         where TContext : DbContext
     {
         using var provider = services.BuildServiceProvider();
@@ -187,7 +187,7 @@ public sealed class SetUpTests
 
     private sealed class SelfMadeDb : DbContext
     {
-        protected override void OnConfiguring(DbContextOptionsBuilder optionsBuilder) => optionsBuilder.UseSqlite().AmongMany();
+        protected override void OnConfiguring(DbContextOptionsBuilder optionsBuilder) => optionsBuilder.UseSqlite().IgnoreManyProviders();
 
         protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddLockingTables();
     }

@@ -11,7 +11,7 @@ public sealed class OpenReaderTests(Databases databases) : SqlServerShopTest(dat
 
     [Theory]
     [MemberData(nameof(Ways))]
-    public async Task A_write_in_a_loop_over_a_query_works_and_is_reported_once(string way)
+    public async Task Write_in_a_loop_over_a_query_succeeds_and_is_logged_once(string way)
     {
         StartWithMultipleResultSets();
 
@@ -24,7 +24,7 @@ public sealed class OpenReaderTests(Databases databases) : SqlServerShopTest(dat
 
     [Theory]
     [MemberData(nameof(Ways))]
-    public async Task A_write_in_a_loop_over_a_query_is_refused_after_a_later_holder(string way)
+    public async Task Write_in_a_loop_over_a_query_is_rejected_after_a_newer_holder(string way)
     {
         StartWithMultipleResultSets();
 
@@ -39,7 +39,7 @@ public sealed class OpenReaderTests(Databases databases) : SqlServerShopTest(dat
 
     [Theory]
     [MemberData(nameof(Ways))]
-    public async Task A_write_after_the_loop_is_not_reported(string way)
+    public async Task Write_after_a_loop_over_a_query_is_not_logged(string way)
     {
         StartWithMultipleResultSets();
 

@@ -21,7 +21,7 @@ public sealed class RollbackTests(Databases databases) : SqlServerShopTest(datab
 
     [Theory]
     [MemberData(nameof(IsAsync))]
-    public async Task It_does_not_hide_a_refused_commit(bool isAsync)
+    public async Task Rollback_does_not_hide_a_rejected_commit(bool isAsync)
     {
         Start();
 
@@ -36,7 +36,7 @@ public sealed class RollbackTests(Databases databases) : SqlServerShopTest(datab
 
     [Theory]
     [MemberData(nameof(IsAsync))]
-    public async Task It_does_not_hide_a_refused_request_inside_the_transaction(bool isAsync)
+    public async Task Rollback_does_not_hide_a_rejected_request_inside_the_transaction(bool isAsync)
     {
         Start();
         await OvertakeAsync(new FakeLease($"product:{Id}", long.MaxValue));
@@ -48,23 +48,23 @@ public sealed class RollbackTests(Databases databases) : SqlServerShopTest(datab
 
     [Theory]
     [MemberData(nameof(AroundLockAndIsAsync))]
-    public async Task It_does_not_hide_a_deadlock(bool isAroundLock, bool isAsync)
+    public async Task Rollback_does_not_hide_a_deadlock(bool isAroundLock, bool isAsync)
     {
-        var rival = Own(Database.NewShop());
-        rival.Add(new Product { Id = -Id });
-        await rival.SaveChangesAsync();
-        await using var ofRival = await rival.Database.BeginTransactionAsync();
-        await TestDatabase.ScalarAsync(rival, WinDeadlocks);
-        await ChangeOtherProductAsync(rival);
-        var purchaseOfRival = Task.CompletedTask;
+        var other = Own(Database.NewShop());
+        other.Add(new Product { Id = -Id });
+        await other.SaveChangesAsync();
+        await using var otherTransaction = await other.Database.BeginTransactionAsync();
+        await TestDatabase.ScalarAsync(other, WinDeadlocks);
+        await ChangeOtherProductAsync(other);
+        var otherPurchase = Task.CompletedTask;
         Start();
 
         var failure = await Should.ThrowAsync<Exception>(() => isAroundLock
             ? InTransactionAsync(isAsync, () => LockedAsync(DeadlockAsync))
             : LockedAsync(() => InTransactionAsync(isAsync, DeadlockAsync)));
 
-        await purchaseOfRival.WithPatience();
-        await ofRival.CommitAsync();
+        await otherPurchase.WithTestTimeout();
+        await otherTransaction.CommitAsync();
 
         // EF Core wraps transient errors.
         failure.GetBaseException().ShouldBeOfType<SqlException>().Number.ShouldBe(Deadlock);
@@ -73,7 +73,7 @@ public sealed class RollbackTests(Databases databases) : SqlServerShopTest(datab
         async Task DeadlockAsync()
         {
             await BuyInBulkAsync(Db);
-            purchaseOfRival = BuyInBulkAsync(rival);
+            otherPurchase = BuyInBulkAsync(other);
             await ChangeOtherProductAsync(Db);
         }
     }

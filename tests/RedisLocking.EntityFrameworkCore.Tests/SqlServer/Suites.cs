@@ -6,7 +6,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
 
 [Trait("Category", "Databases")]
 [Tier.System]
-public sealed class SqlServerAnswerTests(Databases databases) : AnswerContract(databases, Provider.SqlServer);
+public sealed class SqlServerResponseStoreTests(Databases databases) : DbContextResponseStoreContract(databases, Provider.SqlServer);
 
 [Trait("Category", "Databases")]
 [Tier.System]
@@ -30,11 +30,11 @@ public sealed class SqlServerJoinedContextTests(Databases databases) : JoinedCon
 
 [Trait("Category", "Databases")]
 [Tier.System]
-public sealed class SqlServerLeaseLifeTests(Databases databases) : LeaseLifeContract(databases, Provider.SqlServer);
+public sealed class SqlServerLeaseLifetimeTests(Databases databases) : LeaseLifetimeContract(databases, Provider.SqlServer);
 
 [Trait("Category", "Databases")]
 [Tier.System]
-public sealed class SqlServerOwnTransactionTests(Databases databases) : OwnTransactionContract(databases, Provider.SqlServer);
+public sealed class SqlServerApplicationTransactionTests(Databases databases) : ApplicationTransactionContract(databases, Provider.SqlServer);
 
 [Trait("Category", "Databases")]
 [Tier.System]
@@ -50,7 +50,7 @@ public sealed class SqlServerServerLockedWriteTests(Databases databases) : Serve
 
 [Trait("Category", "Databases")]
 [Tier.System]
-public sealed class SqlServerOracleTests(Databases databases) : OracleTests(databases, Provider.SqlServer, usualHandlers: 50);
+public sealed class SqlServerOracleTests(Databases databases) : OracleTests(databases, Provider.SqlServer, defaultHandlers: 50);
 
 [Trait("Category", "Databases")]
 [Tier.System]
@@ -61,12 +61,12 @@ public sealed class SqlServerGuardTests : ServerGuardContract
     {
         var test = TestContext.Current.TestMethod!.MethodName;
         Assert.SkipWhen(
-            test is nameof(A_snapshot_that_lacks_the_commit_of_an_earlier_holder_is_refused),
+            test is nameof(Guard_fails_in_a_snapshot_that_misses_the_commit_of_a_previous_holder),
             "At REPEATABLE READ, SQL Server locks the rows and takes no snapshot.");
         Assert.SkipWhen(
-            test is nameof(A_paused_holder_blocks_the_next_one_only_for_its_TTL)
-                or nameof(The_end_of_an_idle_transaction_does_not_hide_the_exception_of_the_handler)
-                or nameof(The_idle_limit_follows_the_option_and_ends_with_the_transaction),
+            test is nameof(Paused_holder_blocks_the_next_one_only_for_its_TTL)
+                or nameof(Idle_timeout_does_not_hide_the_exception_of_the_handler)
+                or nameof(Idle_limit_follows_the_option_and_is_removed_after_the_transaction),
             "SQL Server has no idle limit.");
     }
 }

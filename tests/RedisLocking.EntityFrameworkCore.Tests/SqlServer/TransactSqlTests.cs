@@ -26,7 +26,7 @@ public sealed class TransactSqlTests(Databases databases) : SqlServerShopTest(da
     [Theory]
     [InlineData(101, 100)]
     [InlineData(1, 99)]
-    public async Task A_procedure_may_end_its_own_transaction(int count, int stock)
+    public async Task Procedure_can_end_its_own_transaction(int count, int stock)
     {
         await TestDatabase.ScalarAsync(Db, Procedure);
         Start();
@@ -44,7 +44,7 @@ public sealed class TransactSqlTests(Databases databases) : SqlServerShopTest(da
 
     [Theory]
     [MemberData(nameof(Blocks))]
-    public async Task A_block_gets_a_transaction_and_is_not_reported(string block)
+    public async Task Block_gets_a_hidden_transaction_and_logs_no_warning(string block)
     {
         Start();
 

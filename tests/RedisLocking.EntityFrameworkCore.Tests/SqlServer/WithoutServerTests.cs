@@ -19,11 +19,11 @@ public sealed class WithoutServerTests
 
     // Without the trait, CI would run the suite and count its skips as failures.
     [Fact]
-    public void Every_suite_has_the_trait_of_the_other_databases() =>
+    public void Every_SQL_Server_suite_has_the_Databases_trait() =>
         Suites.Where(suite => !suite.GetCustomAttributes<TraitAttribute>().Any(trait => trait is { Name: "Category", Value: "Databases" })).ShouldBeEmpty();
 
     [Fact]
-    public void The_statements_of_the_tests_are_valid()
+    public void SQL_Server_test_statements_parse_without_errors()
     {
         string[] batches =
         [

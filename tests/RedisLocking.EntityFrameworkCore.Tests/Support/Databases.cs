@@ -26,7 +26,7 @@ public sealed class Databases : IAsyncDisposable
     /// <summary>Returns the settings for a database that doesn't exist yet.</summary>
     public async Task<TestDatabase> NewAsync(Provider provider)
     {
-        RunningTest.Needs(provider == Provider.Sqlite ? TestTier.Unit : TestTier.System, "uses a database server");
+        RunningTest.RequireTier(provider == Provider.Sqlite ? TestTier.Unit : TestTier.System, "uses a database server");
         Assert.SkipWhen(
             provider == Provider.MySqlData && (await _mySql.Value).IsMariaDb, "MySql.Data cannot connect to MariaDB: run tests/run.sh databases.");
         var name = $"shop_{Guid.NewGuid():N}";

@@ -90,7 +90,7 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
     }
 
     /// <summary>Asserts that every kind of write fails, as if the code had swallowed an exception and continued.</summary>
-    protected async Task ShouldRefuseWritesAsync(ShopDb db)
+    protected async Task ShouldRejectWritesAsync(ShopDb db)
     {
         await Should.ThrowAsync<Exception>(() => BuyInBulkAsync(db));
         await Should.ThrowAsync<Exception>(() => BuyInSqlAsync(db));
@@ -106,6 +106,6 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
         (await db.Products.FindAsync(Id))!.Stock.ShouldBe(stock);
     }
 
-    protected static async Task ShouldRefuseAsync(Func<Task> act, string reason) =>
+    protected static async Task ShouldRejectAsync(Func<Task> act, string reason) =>
         (await Should.ThrowAsync<InvalidOperationException>(act)).Message.ShouldContain(reason);
 }

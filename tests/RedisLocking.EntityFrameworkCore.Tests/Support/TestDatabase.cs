@@ -15,7 +15,7 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
 
     public void Configure(DbContextOptionsBuilder options)
     {
-        options.AmongMany();
+        options.IgnoreManyProviders();
         _ = Provider switch
         {
             Provider.PostgreSql => options.UseNpgsql(ConnectionString, npgsql => Retry(npgsql.ExecutionStrategy)),

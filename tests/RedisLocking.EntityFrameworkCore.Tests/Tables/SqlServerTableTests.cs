@@ -8,9 +8,9 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Tables;
 public sealed class SqlServerTableTests
 {
     [Fact]
-    public void The_model_has_the_columns_and_keys_of_the_scripts()
+    public void SQL_Server_model_has_the_same_columns_and_keys_as_the_scripts()
     {
-        using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseSqlServer().AmongMany().UseFencing().Options);
+        using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseSqlServer().IgnoreManyProviders().UseFencing().Options);
         using var source = SqlClientFactory.Instance.CreateDataSource("");
         var scripts = new SqlFence(dialect: SqlFenceDialect.SqlServer).CreateTableScript + new SqlAnswerStore(source, SqlFenceDialect.SqlServer)
             .CreateTableScript;

@@ -18,7 +18,7 @@ public abstract partial class MarketTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_row_that_was_loaded_while_it_was_hidden_can_be_restored(bool bySeller)
+    public async Task Soft_deleted_row_that_was_loaded_without_filters_can_be_restored(bool bySeller)
     {
         await ChangeElsewhereAsync(offer => (offer.Seller.IsBlocked, offer.DeletedAt) = (bySeller, bySeller ? null : DateTime.UtcNow));
         var offer = await LoadHiddenAsync(_db);
@@ -32,7 +32,7 @@ public abstract partial class MarketTests
     [InlineData("a time that the database rounds")]
     [InlineData("its seller")]
     [InlineData("its seller in bulk")]
-    public async Task A_row_that_the_handler_has_hidden_stays_tracked(string by)
+    public async Task Row_that_the_handler_has_hidden_remains_tracked(string by)
     {
         await GuardedAsync(async () =>
         {
@@ -53,7 +53,7 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public async Task A_row_that_was_hidden_stays_tracked_when_its_restore_is_rolled_back()
+    public async Task Hidden_row_remains_tracked_when_its_restore_is_rolled_back()
     {
         await ChangeElsewhereAsync(offer => offer.DeletedAt = DateTime.UtcNow);
         var offer = await LoadHiddenAsync(_db);
@@ -71,7 +71,7 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public async Task A_row_that_a_filter_over_a_navigation_now_hides_is_no_longer_found()
+    public async Task Guard_detaches_a_row_that_a_navigation_filter_now_hides()
     {
         await _db.Sellers.IgnoreQueryFilters().CountAsync();
         await LoadAsync();
@@ -81,7 +81,7 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public Task A_nested_guard_sees_that_a_filter_over_a_navigation_now_hides_a_row() => GuardedAsync(async () =>
+    public Task Nested_guard_detaches_a_row_that_a_navigation_filter_now_hides() => GuardedAsync(async () =>
     {
         await LoadAsync();
         _db.Add(new Sale());
@@ -94,7 +94,7 @@ public abstract partial class MarketTests
     });
 
     [Fact]
-    public async Task A_filter_that_throws_does_not_stop_an_application_that_ignores_it()
+    public async Task Query_filter_that_throws_does_not_affect_an_application_that_ignores_it()
     {
         await ElsewhereAsync(db => db.Add(new Keyed<long> { Id = _id }));
         var row = await _db.Set<Keyed<long>>().IgnoreQueryFilters().SingleAsync(row => row.Id == _id);
@@ -106,33 +106,33 @@ public abstract partial class MarketTests
 
     [Theory]
     [MemberData(nameof(UseNames))]
-    public async Task The_use_of_a_deleted_row_fails_the_transaction_even_if_it_is_caught(string use)
+    public async Task Using_a_deleted_entity_fails_the_transaction_even_if_the_exception_is_caught(string use)
     {
         var (offer, sale) = (await LoadAsync(), new Sale { Id = -_id });
         await DeleteElsewhereAsync();
 
-        await ShouldRefuseAsync(() => GuardedAsync(async () =>
+        await ShouldRejectAsync(() => GuardedAsync(async () =>
         {
             _db.Add(sale);
             await _db.SaveChangesAsync();
             Uses[use](_db, offer);
-            await ShouldRefuseAsync(() => _db.SaveChangesAsync(), "detached an entity of type Offer");
+            await ShouldRejectAsync(() => _db.SaveChangesAsync(), "detached an entity of type Offer");
         }), "detached an entity of type Offer");
 
         (await _db.Set<Sale>().AnyAsync(stored => stored.Id == sale.Id)).ShouldBeFalse();
     }
 
     [Fact]
-    public async Task The_change_of_an_owned_object_that_was_removed_is_refused()
+    public async Task Change_to_a_removed_owned_object_is_rejected()
     {
         var address = (await LoadAsync()).Address!;
         await ChangeElsewhereAsync(offer => offer.Address = null);
 
-        await ShouldRefuseAsync(() => SaveGuardedAsync(() => address.Number++), "detached an entity of type Address");
+        await ShouldRejectAsync(() => SaveGuardedAsync(() => address.Number++), "detached an entity of type Address");
     }
 
     [Fact]
-    public async Task The_change_of_a_hidden_row_is_refused_once_after_the_transaction()
+    public async Task Change_to_a_hidden_row_is_rejected_once_after_the_transaction()
     {
         var offer = await LoadAsync();
         await ChangeElsewhereAsync(offer => offer.DeletedAt = DateTime.UtcNow);
@@ -140,12 +140,12 @@ public abstract partial class MarketTests
 
         offer.Stock--;
 
-        await ShouldRefuseAsync(() => _db.SaveChangesAsync(), "detached an entity of type Offer");
+        await ShouldRejectAsync(() => _db.SaveChangesAsync(), "detached an entity of type Offer");
         await _db.SaveChangesAsync();
     }
 
     [Fact]
-    public async Task A_change_of_a_deleted_row_that_is_rolled_back_does_not_stop_later_saves()
+    public async Task Rolled_back_change_to_a_deleted_row_does_not_block_later_saves()
     {
         var offer = await LoadAsync();
         await DeleteElsewhereAsync();
@@ -160,7 +160,7 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public async Task A_retry_adds_again_what_was_rolled_back()
+    public async Task Retry_can_add_the_entities_that_were_rolled_back()
     {
         var offer = new Offer { Seller = await _db.Sellers.SingleAsync(seller => seller.Id == _sellerId) };
         var seller = offer.Seller;
@@ -177,7 +177,7 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public async Task The_next_user_of_a_pooled_context_inherits_nothing()
+    public async Task Pooled_context_retains_no_tracking_history()
     {
         var pool = new PooledDbContextFactory<MarketDb>(Options(_database).UseFencing().Options);
         await _db.DisposeAsync();
@@ -200,7 +200,7 @@ public abstract partial class MarketTests
     [InlineData("MissingView")]
     [InlineData("MissingTable")]
     [InlineData("Unmapped")]
-    public async Task A_result_without_a_table_is_read_anew_after_the_guard(string type)
+    public async Task Raw_result_without_a_table_is_read_again_after_the_guard(string type)
     {
         await ReadAsync(5);
 
@@ -211,7 +211,7 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public async Task Rows_of_a_view_and_of_raw_SQL_are_reloaded_if_their_source_exists()
+    public async Task View_and_raw_SQL_results_are_reloaded_if_their_source_exists()
     {
         await _db.Database.ExecuteSqlRawAsync(Quoted("CREATE VIEW offer_stocks AS SELECT \"Id\", \"Stock\" FROM \"Offers\""));
         var row = await _db.Set<Result>("View").SingleAsync(row => row.Id == _id);

@@ -4,7 +4,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
 public abstract partial class MarketTests
 {
     [Fact]
-    public async Task A_guard_reads_a_thousand_entities_with_owned_types_and_navigations_in_a_few_queries()
+    public async Task Guard_reloads_a_thousand_entities_with_owned_types_and_navigations_in_a_few_queries()
     {
         await ElsewhereAsync(async db =>
         {
@@ -28,7 +28,7 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public async Task A_guard_reads_a_thousand_composite_keys_in_two_queries_and_compares_their_changes_in_two_more()
+    public async Task Guard_reloads_a_thousand_composite_keys_in_two_queries_and_checks_their_changes_in_two_more()
     {
         var row = Guid.NewGuid();
         await ElsewhereAsync(db => db.AddRange(Enumerable.Range(1, 1000).Select(place => new Seat { Row = row, Place = place })));
@@ -42,13 +42,13 @@ public abstract partial class MarketTests
 
         seats.ForEach(seat => seat.Number++);
         await ElsewhereAsync(db => db.Set<Seat>().Find(row, 1000)!.Number = 0);
-        (await CountAsync(() => ShouldRefuseAsync(GuardAsync, "Seat is Modified"))).ShouldBe(2);
+        (await CountAsync(() => ShouldRejectAsync(GuardAsync, "Seat is Modified"))).ShouldBe(2);
     }
 
     [Theory]
     [InlineData(true, 899)]
     [InlineData(false, 1199)]
-    public async Task Three_hundred_nested_requests_make_at_most_twice_the_queries_of_the_unfenced_handler(bool eachSaves, int queries)
+    public async Task Nested_guards_need_at_most_twice_the_queries_of_an_unfenced_handler(bool eachSaves, int queries)
     {
         var sellers = Enumerable.Range(1, 300).Select(_ => new Seller()).ToList();
         await ElsewhereAsync(db => db.AddRange(sellers));
@@ -68,7 +68,7 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public async Task Keys_of_every_kind_are_read_together()
+    public async Task Guard_reloads_every_kind_of_key_in_one_query()
     {
         await ShouldReloadTogetherAsync(new OrderId(Guid.NewGuid()), new OrderId(Guid.NewGuid()));
         await ShouldReloadTogetherAsync<byte[]>([1], [1, 2]);
@@ -77,7 +77,7 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public async Task A_key_that_only_the_database_takes_for_equal_is_not_deleted()
+    public async Task Entity_whose_key_differs_only_in_case_is_not_treated_as_deleted()
     {
         if (provider == Provider.PostgreSql)
             return; // Its default collation is case-sensitive.

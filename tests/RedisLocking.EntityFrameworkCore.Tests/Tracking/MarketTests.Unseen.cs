@@ -6,7 +6,7 @@ public abstract partial class MarketTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_change_inside_a_value_survives_guards_until_it_is_marked(bool beforeTheLock)
+    public async Task In_place_change_survives_guards_until_it_is_marked_as_modified(bool beforeTheLock)
     {
         var offer = await LoadAsync();
         if (beforeTheLock)
@@ -36,7 +36,7 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public async Task A_value_that_has_not_changed_stays_the_same_object()
+    public async Task Reload_preserves_the_instance_of_an_unchanged_value()
     {
         var offer = await LoadAsync();
         var words = offer.Words;
@@ -47,16 +47,16 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public async Task A_change_inside_a_value_that_another_holder_has_changed_is_refused()
+    public async Task In_place_change_is_rejected_if_another_holder_has_changed_the_value()
     {
         (await LoadAsync()).Words.Add("mine");
         await ChangeElsewhereAsync(offer => offer.Words = ["theirs"]);
 
-        await ShouldRefuseAsync(() => GuardedAsync(() => Task.CompletedTask), "EF has not detected: Offer.Words");
+        await ShouldRejectAsync(() => GuardedAsync(() => Task.CompletedTask), "EF has not detected: Offer.Words");
     }
 
     [Fact]
-    public async Task A_value_that_was_saved_gets_the_later_change_of_another_holder()
+    public async Task Saved_value_is_reloaded_after_another_holder_changes_it()
     {
         var offer = await LoadAsync();
         offer.Words.Add("mine");
@@ -70,7 +70,7 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public async Task A_nested_guard_saves_a_converted_value_that_was_replaced()
+    public async Task Nested_guard_saves_a_converted_value_that_was_replaced()
     {
         await GuardedAsync(async () =>
         {
@@ -86,13 +86,13 @@ public abstract partial class MarketTests
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public async Task A_value_that_was_attached_cannot_be_marked_after_a_guard_has_replaced_it(bool beforeTheLock, bool byUpdate)
+    public async Task Attached_value_cannot_be_marked_as_modified_after_a_guard_has_replaced_it(bool beforeTheLock, bool byUpdate)
     {
         var seller = new Seller { Id = _sellerId, IsBlocked = true };
         if (beforeTheLock)
             _db.Attach(seller);
 
-        await ShouldRefuseAsync(() => GuardedAsync(async () =>
+        await ShouldRejectAsync(() => GuardedAsync(async () =>
         {
             _db.Attach(seller);
             await GuardAsync();
@@ -107,7 +107,7 @@ public abstract partial class MarketTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_entity_from_a_cache_is_changed_from_its_current_values(bool byUpdate)
+    public async Task Cached_entity_is_changed_starting_from_its_current_database_values(bool byUpdate)
     {
         var offer = _db.Attach(await StoredAsync()).Entity;
         await ChangeElsewhereAsync(offer => (offer.Stock, offer.Refund) = (50, 3));
@@ -144,7 +144,7 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public async Task Without_automatic_detection_the_other_entities_are_reloaded()
+    public async Task Without_automatic_detection_other_entities_are_still_reloaded()
     {
         _db.ChangeTracker.AutoDetectChangesEnabled = false;
         var offer = await LoadHiddenAsync(_db);
@@ -157,17 +157,17 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public async Task Without_automatic_detection_a_change_of_a_column_that_another_holder_has_changed_is_refused()
+    public async Task Without_automatic_detection_a_change_to_a_column_that_another_holder_has_changed_is_rejected()
     {
         _db.ChangeTracker.AutoDetectChangesEnabled = false;
         (await LoadAsync()).Stock--;
         await ChangeElsewhereAsync(offer => offer.Stock = 7);
 
-        await ShouldRefuseAsync(() => GuardedAsync(() => Task.CompletedTask), "EF has not detected: Offer is Modified");
+        await ShouldRejectAsync(() => GuardedAsync(() => Task.CompletedTask), "EF has not detected: Offer is Modified");
     }
 
     [Fact]
-    public async Task An_entity_with_notifications_is_reloaded_and_saved_by_a_nested_guard()
+    public async Task Nested_guard_reloads_and_saves_an_entity_with_change_notifications()
     {
         await ElsewhereAsync(db => db.Add(new Counter { Id = _id, Lines = { new() } }));
         var counter = await _db.Set<Counter>().Include(counter => counter.Lines).SingleAsync(counter => counter.Id == _id);
@@ -188,7 +188,7 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public Task A_nested_guard_refuses_a_stale_change_of_an_entity_with_notifications() => ShouldRefuseAsync(() => GuardedAsync(async () =>
+    public Task Nested_guard_rejects_a_stale_change_to_an_entity_with_change_notifications() => ShouldRejectAsync(() => GuardedAsync(async () =>
     {
         await ElsewhereAsync(db => db.Add(new Counter { Id = _id }));
         (await _db.Set<Counter>().FindAsync(_id))!.Number++;

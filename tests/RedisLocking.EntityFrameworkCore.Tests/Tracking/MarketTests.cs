@@ -32,7 +32,7 @@ public abstract partial class MarketTests(Databases databases, Provider provider
         ? database.Options<MarketDb>().UseNpgsql(npgsql => npgsql.ConfigureDataSource(source => source.EnableDynamicJson()))
         : database.Options<MarketDb>();
 
-    private static async Task ShouldRefuseAsync(Func<Task> act, string reason) =>
+    private static async Task ShouldRejectAsync(Func<Task> act, string reason) =>
         (await Should.ThrowAsync<InvalidOperationException>(act)).Message.ShouldContain(reason);
 
     private Task<Offer> LoadAsync() => _db.Offers.SingleAsync(offer => offer.Id == _id);

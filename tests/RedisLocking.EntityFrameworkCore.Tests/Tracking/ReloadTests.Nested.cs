@@ -47,20 +47,20 @@ public abstract partial class ReloadTests
 
     [Theory]
     [MemberData(nameof(Conflicts))]
-    public async Task A_nested_guard_refuses_to_overwrite_another_transaction(string mine, string theirs)
+    public async Task Nested_guard_does_not_overwrite_the_change_of_another_transaction(string mine, string theirs)
     {
         await using var transaction = await BeginGuardedAsync();
         Changes[mine](_order);
-        await ChangeBehindAsync(theirs);
+        await ChangeExternallyAsync(theirs);
 
-        await NestedGuardShouldRefuseAsync();
+        await NestedGuardShouldRejectAsync();
     }
 
     [Fact]
-    public async Task The_save_of_one_property_does_not_hide_that_another_is_stale()
+    public async Task Saving_one_property_does_not_hide_that_another_is_stale()
     {
         await using var transaction = await BeginGuardedAsync();
-        await ChangeBehindAsync("a list of values");
+        await ChangeExternallyAsync("a list of values");
         _order.Price!.Number++;
         await _db.SaveChangesAsync();
         _order.Labels.Add("mine");
@@ -71,26 +71,26 @@ public abstract partial class ReloadTests
     [Theory]
     [InlineData("a complex value")]
     [InlineData("a complex value is removed")]
-    public async Task The_save_of_one_column_of_a_complex_value_does_not_hide_that_another_is_stale(string mine)
+    public async Task Saving_one_column_of_a_complex_value_does_not_hide_that_another_is_stale(string mine)
     {
         await using var transaction = await BeginGuardedAsync();
-        await ChangeBehindAsync("a complex value");
+        await ChangeExternallyAsync("a complex value");
         _order.Price!.Cents++;
         await _db.SaveChangesAsync();
         Changes[mine](_order);
 
-        await NestedGuardShouldRefuseAsync();
+        await NestedGuardShouldRejectAsync();
     }
 
     [Theory]
     [InlineData("a complex value")]
     [InlineData("a complex value is removed")]
-    public async Task A_saved_column_of_a_complex_value_is_not_compared(string mine)
+    public async Task Saved_column_of_a_complex_value_is_not_compared(string mine)
     {
         await using var transaction = await BeginGuardedAsync();
         _order.Price!.Number++;
         await _db.SaveChangesAsync();
-        await ChangeBehindAsync("a complex value"); // As if the database had rounded it.
+        await ChangeExternallyAsync("a complex value"); // As if the database had rounded it.
         Changes[mine](_order);
 
         await _db.GuardAsync(FakeLease.New());
@@ -100,10 +100,10 @@ public abstract partial class ReloadTests
     }
 
     [Fact]
-    public async Task A_save_that_has_failed_does_not_hide_that_a_property_is_stale()
+    public async Task Failed_save_does_not_hide_that_a_property_is_stale()
     {
         await using var transaction = await BeginGuardedAsync();
-        await ChangeBehindAsync("a list of values");
+        await ChangeExternallyAsync("a list of values");
         _order.Labels.Add("mine");
         var missing = _db.Remove(new Customer { Id = -1 });
         await Should.ThrowAsync<DbUpdateConcurrencyException>(() => _db.SaveChangesAsync());
@@ -112,25 +112,25 @@ public abstract partial class ReloadTests
         await _db.SaveChangesAsync();
         _order.Labels.Add("mine");
 
-        await NestedGuardShouldRefuseAsync();
+        await NestedGuardShouldRejectAsync();
     }
 
     [Fact]
-    public async Task A_save_that_was_cancelled_does_not_hide_that_a_property_is_stale()
+    public async Task Canceled_save_does_not_hide_that_a_property_is_stale()
     {
         await using var transaction = await BeginGuardedAsync();
-        await ChangeBehindAsync("a list of values");
+        await ChangeExternallyAsync("a list of values");
         _order.Labels.Add("mine");
         await Should.ThrowAsync<OperationCanceledException>(() => _db.SaveChangesAsync(new CancellationToken(canceled: true)));
 
-        await NestedGuardShouldRefuseAsync();
+        await NestedGuardShouldRejectAsync();
     }
 
     [Theory]
     [InlineData("before the guard")]
     [InlineData("after the guard")]
     [InlineData("by the reload of an attached order")]
-    public async Task A_shadow_property_that_was_loaded_as_null_is_compared(string loaded)
+    public async Task Shadow_property_that_was_loaded_as_null_is_compared(string loaded)
     {
         await using var transaction = await BeginGuardedAsync();
         if (loaded == "after the guard")
@@ -145,24 +145,24 @@ public abstract partial class ReloadTests
             await _db.GuardAsync(FakeLease.New());
         }
 
-        await ChangeBehindAsync((db, order) => db.Entry(order).Property("Shadow").CurrentValue = "theirs");
+        await ChangeExternallyAsync((db, order) => db.Entry(order).Property("Shadow").CurrentValue = "theirs");
         _db.Entry(_order).Property("Shadow").CurrentValue = "mine";
 
-        await NestedGuardShouldRefuseAsync();
+        await NestedGuardShouldRejectAsync();
     }
 
     [Fact]
-    public async Task A_shadow_property_of_an_owned_object_that_was_loaded_as_null_is_compared()
+    public async Task Shadow_property_of_an_owned_object_that_was_loaded_as_null_is_compared()
     {
         await using var transaction = await BeginGuardedAsync();
-        await ChangeBehindAsync((db, order) => db.Entry(order.Address!).Property("Shadow").CurrentValue = "theirs");
+        await ChangeExternallyAsync((db, order) => db.Entry(order.Address!).Property("Shadow").CurrentValue = "theirs");
         _db.Entry(_order.Address!).Property("Shadow").CurrentValue = "mine";
 
-        await NestedGuardShouldRefuseAsync();
+        await NestedGuardShouldRejectAsync();
     }
 
     [Fact]
-    public async Task A_nested_guard_saves_a_shadow_property_of_an_order_that_was_attached()
+    public async Task Nested_guard_saves_a_shadow_property_of_an_attached_entity()
     {
         await ChangeElsewhereAsync((db, order) => db.Entry(order).Property("Shadow").CurrentValue = "old");
         await using var transaction = await BeginGuardedAsync();
@@ -177,11 +177,11 @@ public abstract partial class ReloadTests
 
     [Theory]
     [MemberData(nameof(Neighbors))]
-    public async Task A_nested_guard_saves_beside_the_change_of_another_transaction(string mine, string theirs)
+    public async Task Nested_guard_saves_a_change_that_does_not_conflict_with_another_transaction(string mine, string theirs)
     {
         await using var transaction = await BeginGuardedAsync();
         Changes[mine](_order);
-        await ChangeBehindAsync(theirs);
+        await ChangeExternallyAsync(theirs);
 
         await _db.GuardAsync(FakeLease.New());
 
@@ -191,7 +191,7 @@ public abstract partial class ReloadTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task A_nested_guard_saves_what_no_other_transaction_has_changed(string change)
+    public async Task Nested_guard_saves_values_that_no_other_transaction_has_changed(string change)
     {
         await using var transaction = await BeginGuardedAsync();
         Changes[change](_order);
@@ -204,7 +204,7 @@ public abstract partial class ReloadTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task A_nested_guard_does_not_take_an_earlier_save_for_another_transaction(string change)
+    public async Task Nested_guard_does_not_treat_an_earlier_save_as_a_change_of_another_transaction(string change)
     {
         await using var transaction = await BeginGuardedAsync();
         Changes[change](_order);
@@ -222,7 +222,7 @@ public abstract partial class ReloadTests
     [InlineData(EntityState.Added)]
     [InlineData(EntityState.Modified)]
     [InlineData(EntityState.Deleted)]
-    public async Task A_nested_guard_saves_an_order_that_is_added_or_updated_or_removed_as_a_whole(EntityState state)
+    public async Task Nested_guard_saves_an_entity_that_is_added_updated_or_removed_as_a_whole(EntityState state)
     {
         await using var transaction = await BeginGuardedAsync();
         _db.ChangeTracker.Clear();
@@ -242,13 +242,13 @@ public abstract partial class ReloadTests
         return transaction;
     }
 
-    private async Task NestedGuardShouldRefuseAsync() =>
+    private async Task NestedGuardShouldRejectAsync() =>
         (await Should.ThrowAsync<InvalidOperationException>(() => _db.GuardAsync(FakeLease.New()))).Message.ShouldContain("has changes from before the guard");
 
-    private Task ChangeBehindAsync(string change) => ChangeBehindAsync((_, order) => Changes[change](order));
+    private Task ChangeExternallyAsync(string change) => ChangeExternallyAsync((_, order) => Changes[change](order));
 
     // SQLite allows only one writer, so the change uses the same transaction. To the first context, it looks like another transaction's commit.
-    private async Task ChangeBehindAsync(Action<OrdersDb, Order> change)
+    private async Task ChangeExternallyAsync(Action<OrdersDb, Order> change)
     {
         await using var other = NewDb();
         other.Database.SetDbConnection(_db.Database.GetDbConnection());

@@ -74,7 +74,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task The_guard_shows_what_another_holder_has_changed(string change)
+    public async Task Guard_reloads_the_changes_of_another_holder(string change)
     {
         await ChangeElsewhereAsync((_, order) => Changes[change](order));
 
@@ -85,7 +85,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task The_guard_shows_it_also_without_automatic_detection(string change)
+    public async Task Guard_reloads_the_changes_of_another_holder_without_automatic_detection(string change)
     {
         _db.ChangeTracker.AutoDetectChangesEnabled = false;
         await ChangeElsewhereAsync((_, order) => Changes[change](order));
@@ -98,7 +98,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task A_change_that_is_detected_only_after_the_guard_is_saved(string change)
+    public async Task Change_that_is_detected_only_after_the_guard_is_saved(string change)
     {
         _db.ChangeTracker.AutoDetectChangesEnabled = false;
         Changes[change](_order);
@@ -117,7 +117,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task A_rollback_takes_back_what_the_handler_has_changed(string change)
+    public async Task Rollback_reverts_the_changes_of_the_handler_in_the_context(string change)
     {
         await using var services = new ServiceCollection().AddSingleton(_db).AddFencing<OrdersDb>().BuildServiceProvider();
         foreach (var saves in new[] { false, true })
@@ -138,7 +138,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task The_guard_keeps_what_the_context_has_saved_itself(string change)
+    public async Task Guard_preserves_changes_that_the_context_has_saved(string change)
     {
         Changes[change](_order);
         await _db.SaveChangesAsync();
@@ -149,7 +149,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     }
 
     [Fact]
-    public async Task A_JSON_column_that_was_null_arrives_in_its_order()
+    public async Task JSON_column_that_was_null_is_reloaded_in_its_stored_order()
     {
         _order.Document = null;
         await _db.SaveChangesAsync();
@@ -161,7 +161,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     }
 
     [Fact]
-    public async Task The_objects_that_the_application_holds_stay_tracked()
+    public async Task Objects_that_the_application_references_remain_tracked_after_a_guard()
     {
         var (address, note, page, discount, line) = (_order.Address!, _order.Notes[1], _order.Document!.Pages[1], _order.Discounts[0], _order.Lines[1]);
         await ChangeElsewhereAsync((_, order) => Changes["JSON"](order));
@@ -175,7 +175,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     }
 
     [Fact]
-    public async Task A_shadow_property_is_reloaded()
+    public async Task Guard_reloads_shadow_properties()
     {
         await ChangeElsewhereAsync(
             (db, order) => db.Entry(order).Property("Shadow").CurrentValue = db.Entry(order.Address!).Property("Shadow").CurrentValue = "new");
@@ -189,7 +189,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_order_that_was_deleted_is_no_longer_found(bool softly)
+    public async Task Guard_detaches_an_entity_that_was_deleted(bool softly)
     {
         await ChangeElsewhereAsync((db, order) => _ = softly ? order.IsCancelled = true : db.Remove(order) is null);
 

@@ -13,14 +13,14 @@ namespace RedisLocking.Fencing.Tests.Cleanup;
 public sealed class CleanupTests
 {
     [Fact]
-    public async Task The_registered_tables_are_cleaned_at_the_start()
+    public async Task Cleanup_removes_old_rows_from_the_registered_tables_at_startup()
     {
         var driver = new SqliteDriver();
         await using var database = await TestDatabase.CreateAsync(driver);
         await database.ExecuteAsync($"INSERT INTO lock_fence VALUES ('old', 1, 'x', {driver.DaysAgo(8)}), ('young', 1, 'x', {driver.DaysAgo(6)})");
-        await database.Answers.BeginAsync("ended", new(1), new byte[1], -TimeSpan.FromDays(1));
+        await database.ResponseStore.BeginAsync("ended", new(1), new byte[1], -TimeSpan.FromDays(1));
         using var host = Build(services => services
-            .AddSingleton(database.Source).AddSingleton(database.Fence).AddSingleton<IAnswerStore>(database.Answers)
+            .AddSingleton(database.Source).AddSingleton(database.Fence).AddSingleton<IAnswerStore>(database.ResponseStore)
             .AddSqlCleanup(cleanup => cleanup.KeepFencesFor = TimeSpan.FromDays(7)));
 
         await host.StartAsync();
@@ -31,7 +31,7 @@ public sealed class CleanupTests
     }
 
     [Fact]
-    public async Task A_step_that_fails_is_logged_and_stops_neither_the_next_step_nor_the_next_run()
+    public async Task Failed_cleanup_step_is_logged_and_stops_neither_the_next_step_nor_the_next_run()
     {
         var time = new ManualTime();
         using var log = new RecordedLog(LogLevel.Warning);
@@ -42,16 +42,16 @@ public sealed class CleanupTests
             .AddFencingCleanup((_, _, _) => Task.FromResult<long>(ran.Release())));
 
         await host.StartAsync();
-        await ran.WaitAsync().WithPatience();
+        await ran.WaitAsync().WithTestTimeout();
         time.Advance(TimeSpan.FromHours(1));
-        await ran.WaitAsync().WithPatience();
+        await ran.WaitAsync().WithTestTimeout();
 
         await host.StopAsync();
         log.Count("timed out").ShouldBe(2);
     }
 
     [Fact]
-    public async Task A_step_does_not_join_a_scope_in_which_the_host_was_started()
+    public async Task Cleanup_step_does_not_enlist_in_a_scope_in_which_the_host_was_started()
     {
         var isInScope = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var host = Build(services => services.AddFencingCleanup((_, _, _) =>
@@ -63,14 +63,14 @@ public sealed class CleanupTests
 
         await host.StartAsync();
 
-        (await isInScope.Task.WithPatience()).ShouldBeFalse();
+        (await isInScope.Task.WithTestTimeout()).ShouldBeFalse();
         await host.StopAsync();
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_start_fails_if_there_is_nothing_to_clean_or_no_way_to_the_fences(bool hasFence)
+    public async Task Startup_fails_if_AddSqlCleanup_has_no_tables_or_no_data_source(bool hasFence)
     {
         using var host = Build(services => (hasFence ? services.AddSingleton(new SqlFence()) : services).AddSqlCleanup());
 
@@ -78,7 +78,7 @@ public sealed class CleanupTests
     }
 
     [Fact]
-    public async Task The_start_fails_with_an_option_outside_its_range()
+    public async Task Startup_fails_if_a_cleanup_option_is_out_of_range()
     {
         using var host = Build(
             services => services.AddFencingCleanup((_, _, _) => Task.FromResult(0L), cleanup => cleanup.KeepFencesFor = TimeSpan.FromHours(47)));

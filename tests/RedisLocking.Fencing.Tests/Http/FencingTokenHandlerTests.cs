@@ -13,7 +13,7 @@ public sealed class FencingTokenHandlerTests : IDisposable
     public void Dispose() => _receiver.Dispose();
 
     [Fact]
-    public async Task A_request_carries_the_token_of_the_lease_that_its_flow_runs_under()
+    public async Task HTTP_request_carries_the_fencing_token_of_the_current_lease()
     {
         using var http = Client();
         using (_leases.Enter(new TestLease("register:ann", 41)))
@@ -24,7 +24,7 @@ public sealed class FencingTokenHandlerTests : IDisposable
     }
 
     [Fact]
-    public void A_request_that_is_not_awaited_carries_it_too()
+    public void Synchronous_HTTP_request_carries_the_fencing_token()
     {
         using var http = Client();
         using (_leases.Enter(new TestLease("register:ann", 41)))
@@ -34,7 +34,7 @@ public sealed class FencingTokenHandlerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_request_under_no_lease_is_sent_as_it_is()
+    public async Task HTTP_request_without_a_lease_is_sent_unchanged()
     {
         using var http = Client();
         await http.GetAsync("/");
@@ -45,7 +45,7 @@ public sealed class FencingTokenHandlerTests : IDisposable
     [Theory]
     [InlineData(FencingResource.Name, "register%3A%C3%A4nne%0D%0A")]
     [InlineData(FencingResource.None, null)]
-    public async Task The_name_is_sent_in_clear_or_not_at_all_when_the_client_says_so(FencingResource resource, string? sent)
+    public async Task FencingResource_option_sends_the_lock_name_encoded_or_omits_it(FencingResource resource, string? sent)
     {
         using var http = Client(resource);
         using (_leases.Enter(new TestLease("register:änne\r\n", 41)))
@@ -56,7 +56,7 @@ public sealed class FencingTokenHandlerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_lease_of_its_own_goes_before_that_of_the_flow()
+    public async Task SendUnder_lease_takes_precedence_over_the_current_lease()
     {
         using var http = Client();
         using var request = new HttpRequestMessage(HttpMethod.Get, "/").SendUnder(new TestLease("account:b", 7));
@@ -67,7 +67,7 @@ public sealed class FencingTokenHandlerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_request_under_a_lost_lease_is_not_sent()
+    public async Task HTTP_request_under_a_lost_lease_is_not_sent()
     {
         using var http = Client();
         using (_leases.Enter(new TestLease("register:ann", 41) { IsLost = true }))
@@ -77,10 +77,10 @@ public sealed class FencingTokenHandlerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_request_that_is_sent_again_looks_at_the_lease_anew()
+    public async Task Retried_HTTP_request_checks_the_lease_again()
     {
         var lease = new TestLease("register:ann", 41);
-        using var again = new HttpMessageInvoker(new Twice { InnerHandler = Handler(), BetweenTries = () => lease.IsLost = true });
+        using var again = new HttpMessageInvoker(new SendTwiceHandler { InnerHandler = Handler(), BetweenTries = () => lease.IsLost = true });
         using var request = new HttpRequestMessage(HttpMethod.Get, "http://receiver/").SendUnder(lease);
 
         await again.SendAsync(request, CancellationToken.None).ShouldThrowAsync<LockLostException>();
@@ -89,9 +89,9 @@ public sealed class FencingTokenHandlerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_second_try_carries_one_token()
+    public async Task Retried_HTTP_request_has_a_single_token_header()
     {
-        using var again = new HttpMessageInvoker(new Twice { InnerHandler = Handler() });
+        using var again = new HttpMessageInvoker(new SendTwiceHandler { InnerHandler = Handler() });
         using var request = new HttpRequestMessage(HttpMethod.Get, "http://receiver/").SendUnder(new TestLease("register:ann", 41));
 
         await again.SendAsync(request, CancellationToken.None);
@@ -100,7 +100,7 @@ public sealed class FencingTokenHandlerTests : IDisposable
     }
 
     [Fact]
-    public void FencingTokenHandler_NoValueOfTheEnumeration_Throws() =>
+    public void FencingTokenHandler_UndefinedResourceValue_Throws() =>
         Should.Throw<ArgumentOutOfRangeException>(() => new FencingTokenHandler((FencingResource)7));
 
     private HttpClient Client(FencingResource resource = FencingResource.Hash) => new(Handler(resource)) { BaseAddress = new Uri("http://receiver") };
@@ -125,7 +125,7 @@ public sealed class FencingTokenHandlerTests : IDisposable
     }
 
     /// <summary>Sends each request twice, as a retry handler would.</summary>
-    private sealed class Twice : DelegatingHandler
+    private sealed class SendTwiceHandler : DelegatingHandler
     {
         public Action BetweenTries { get; init; } = () => { };
 

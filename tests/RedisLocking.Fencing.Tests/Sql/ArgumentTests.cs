@@ -12,7 +12,7 @@ public sealed class ArgumentTests
     [InlineData("lock_fence")]
     [InlineData("app.Fence2")]
     [InlineData("_x")]
-    public void SqlFence_NameOfATable_IsTaken(string table) => new SqlFence(table).Table.ShouldBe(table);
+    public void SqlFence_ValidTableName_IsAccepted(string table) => new SqlFence(table).Table.ShouldBe(table);
 
     [Theory]
     [InlineData("")]
@@ -24,17 +24,17 @@ public sealed class ArgumentTests
     [InlineData("fence\n")]
     [InlineData(".fence")]
     [InlineData("a234567890123456789012345678901234567890123456789012345678901234")]
-    public void SqlFence_NoNameOfATable_SaysWhatIsAllowed(string table)
+    public void SqlFence_InvalidTableName_ThrowsWithAllowedFormat(string table)
     {
-        var refused = Should.Throw<ArgumentException>(() => new SqlFence(table));
+        var exception = Should.Throw<ArgumentException>(() => new SqlFence(table));
 
-        refused.ParamName.ShouldBe("table");
-        refused.Message.ShouldContain("schema.table");
+        exception.ParamName.ShouldBe("table");
+        exception.Message.ShouldContain("schema.table");
         Should.Throw<ArgumentException>(() => new SqlAnswerStore(new UnknownHost(), table)).ParamName.ShouldBe("table");
     }
 
     [Fact]
-    public async Task EnsureTableAsync_ConnectionIsNotOpen_SaysSo()
+    public async Task EnsureTableAsync_ClosedConnection_Throws()
     {
         await using var connection = new NpgsqlConnection();
 
@@ -42,12 +42,12 @@ public sealed class ArgumentTests
     }
 
     [Fact]
-    public void SqlAnswerStore_DialectOfOnesOwn_NamesTheBuiltInOnes() =>
+    public void SqlAnswerStore_CustomDialect_ThrowsWithBuiltInDialects() =>
         Should.Throw<ArgumentException>(() => new SqlAnswerStore(new UnknownHost(), SqlFenceDialect.MySql with { Guard = "SELECT 1" }))
             .Message.ShouldContain("SqlServer");
 
     [Fact]
-    public async Task A_database_whose_address_is_unknown_is_unavailable() =>
+    public async Task Response_store_reports_an_unresolvable_host_as_unavailable() =>
         (await new SqlAnswerStore(new UnknownHost()).FindAsync("key").AsTask().ShouldThrowAsync<LockUnavailableException>())
             .InnerException.ShouldBeOfType<SocketException>();
 

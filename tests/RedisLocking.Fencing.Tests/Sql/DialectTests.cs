@@ -20,7 +20,7 @@ public sealed class DialectTests(PostgresServerFixture postgres)
     };
 
     [Fact]
-    public async Task Statements_of_ones_own_refuse_a_stale_holder_too()
+    public async Task Custom_dialect_rejects_a_stale_holder()
     {
         await using var database = await TestDatabase.CreateAsync(new NpgsqlDriver(postgres), withTables: false);
         var fence = await CreateAsync(database);
@@ -35,7 +35,7 @@ public sealed class DialectTests(PostgresServerFixture postgres)
     }
 
     [Fact]
-    public async Task An_error_that_the_dialect_does_not_know_is_the_callers()
+    public async Task Error_that_a_custom_dialect_does_not_recognize_propagates_unchanged()
     {
         await using var database = await TestDatabase.CreateAsync(new NpgsqlDriver(postgres), withTables: false);
         await using var writer = await database.BeginAsync();
@@ -44,7 +44,7 @@ public sealed class DialectTests(PostgresServerFixture postgres)
     }
 
     [Fact]
-    public async Task Old_rows_of_such_a_table_are_not_removed_by_a_guess()
+    public async Task RemoveOldRowsAsync_throws_for_a_custom_dialect()
     {
         await using var database = await TestDatabase.CreateAsync(new NpgsqlDriver(postgres), withTables: false);
         await using var connection = await database.OpenAsync();
@@ -56,7 +56,7 @@ public sealed class DialectTests(PostgresServerFixture postgres)
     {
         var fence = new SqlFence("fences", TwoStatements);
         await using var connection = await database.OpenAsync();
-        await fence.EnsureTableAsync(connection).WithPatience();
+        await fence.EnsureTableAsync(connection).WithTestTimeout();
         (await connection.ExecuteScalarAsync<long>("SELECT count(*) FROM fences")).ShouldBe(0);
         return fence;
     }

@@ -14,7 +14,7 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
     private static readonly Func<int, string> Holds = ttl => $"acquire register:ann 60000 {ttl}", Leads = ttl => $"campaign register:ann {ttl} {ttl}";
 
     [Fact]
-    public async Task A_holder_that_was_stopped_before_its_write_is_refused_by_the_database()
+    public async Task Database_rejects_a_holder_that_was_paused_before_its_write()
     {
         await using var database = await CreateAsync();
 
@@ -25,7 +25,7 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
     }
 
     [Fact]
-    public async Task A_leader_that_was_stopped_before_its_write_is_refused_by_the_database()
+    public async Task Database_rejects_a_leader_that_was_paused_before_its_write()
     {
         await using var database = await CreateAsync();
 
@@ -36,7 +36,7 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
     }
 
     [Fact]
-    public async Task Without_the_fence_the_same_holder_writes_a_double()
+    public async Task Paused_holder_writes_a_duplicate_without_the_fence()
     {
         await using var database = await CreateAsync();
 

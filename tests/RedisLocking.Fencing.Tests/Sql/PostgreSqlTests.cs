@@ -17,30 +17,30 @@ public sealed class PostgreSqlTests(PostgresServerFixture postgres)
     [Theory]
     [InlineData(IsolationLevel.RepeatableRead)]
     [InlineData(IsolationLevel.Serializable)]
-    public async Task Under_a_stricter_isolation_the_wait_ends_with_a_serialization_failure_and_the_next_try_decides(IsolationLevel isolation)
+    public async Task Waiting_guard_fails_with_a_serialization_error_at_stricter_isolation_and_its_retry_is_checked(IsolationLevel isolation)
     {
         await using var database = await TestDatabase.CreateUsedAsync(_driver);
         await using var older = await database.BeginAsync(isolation);
         await using var newer = await database.BeginAsync(isolation);
-        await database.Fence.GuardAsync(older.Transaction, Older).WithPatience();
+        await database.Fence.GuardAsync(older.Transaction, Older).WithTestTimeout();
 
         var guarded = database.Fence.GuardAsync(newer.Transaction, Newer);
         await database.UntilWaitingAsync();
         await older.WriteAsync(Older);
         await older.CommitAsync();
-        (await guarded.WithPatience().ShouldThrowAsync<PostgresException>()).SqlState.ShouldBe("40001");
+        (await guarded.WithTestTimeout().ShouldThrowAsync<PostgresException>()).SqlState.ShouldBe("40001");
 
         await using var again = await database.BeginAsync(isolation);
-        await database.Fence.GuardAsync(again.Transaction, Newer).WithPatience();
+        await database.Fence.GuardAsync(again.Transaction, Newer).WithTestTimeout();
         (await again.CountAsync()).ShouldBe(1);
         await again.CommitAsync();
 
         await using var late = await database.BeginAsync(isolation);
-        await database.Fence.GuardAsync(late.Transaction, Older).WithPatience().ShouldThrowAsync<LockLostException>();
+        await database.Fence.GuardAsync(late.Transaction, Older).WithTestTimeout().ShouldThrowAsync<LockLostException>();
     }
 
     [Fact]
-    public async Task A_connection_that_cannot_carry_the_refusal_is_closed()
+    public async Task Connection_is_closed_if_the_transaction_cannot_be_doomed()
     {
         await using var database = await TestDatabase.CreateAsync(_driver);
         await using var writer = await database.BeginAsync();
@@ -54,7 +54,7 @@ public sealed class PostgreSqlTests(PostgresServerFixture postgres)
     }
 
     [Fact]
-    public async Task A_connection_that_breaks_is_the_databases_error_and_commits_nothing()
+    public async Task Broken_connection_throws_the_database_error_and_commits_nothing()
     {
         await using var database = await TestDatabase.CreateAsync(_driver);
         await using var first = await database.BeginAsync();
@@ -66,13 +66,13 @@ public sealed class PostgreSqlTests(PostgresServerFixture postgres)
 
         await first.Connection.ExecuteAsync("SELECT pg_terminate_backend(@id)", new { id }, first.Transaction);
 
-        await guarded.WithPatience().ShouldThrowAsync<NpgsqlException>();
+        await guarded.WithTestTimeout().ShouldThrowAsync<NpgsqlException>();
         await first.CommitAsync();
         (await database.FencesAsync()).ShouldHaveSingleItem().ShouldStartWith("order:42 3 ");
     }
 
     [Fact]
-    public async Task A_user_who_may_not_create_tables_may_ensure_one_that_is_there_and_guard_with_it()
+    public async Task User_without_the_create_permission_can_ensure_and_use_an_existing_table()
     {
         await using var database = await TestDatabase.CreateAsync(_driver);
         var user = $"u{Guid.NewGuid():N}";

@@ -16,13 +16,13 @@ public sealed class SqlServerTests
     [InlineData("[Ann's app].[fences]")]
     public void Every_statement_is_valid_in_SQL_Server_2016(string name)
     {
-        var table = SqlTable.OfFences(new TableName(name, "", ""), SqlFenceDialect.SqlServer);
+        var table = SqlTable.ForFences(new TableName(name, "", ""), SqlFenceDialect.SqlServer);
         var removal = OldRows.Statements(Database, "resource", "guarded_at");
         string[] statements =
         [
             Database.ReadScript(SqlFence.DefaultTable), Database.ReadScript(SqlAnswerStore.DefaultTable), Database.Guard, Database.TouchRow,
-            Database.InTransaction(Database.Answers.Keep),
-            Database.Alone(Database.Answers.Begin), Database.Alone(Database.Answers.Keep), Database.Alone(Database.FindAnswer), removal.First, removal.Next,
+            Database.InTransaction(Database.Responses.Store),
+            Database.WithAutocommit(Database.Responses.Begin), Database.WithAutocommit(Database.Responses.Store), Database.WithAutocommit(Database.FindResponse), removal.First, removal.Next,
             removal.Delete,
         ];
 
@@ -34,9 +34,9 @@ public sealed class SqlServerTests
     }
 
     [Fact]
-    public void Keys_fit_their_column_and_differ_although_blanks_at_the_end_are_ignored()
+    public void SQL_Server_keys_fit_their_column_and_stay_unique_despite_trailing_spaces()
     {
-        var table = SqlTable.OfFences(TableName.Parse("lock_fence"), SqlFenceDialect.SqlServer);
+        var table = SqlTable.ForFences(TableName.Parse("lock_fence"), SqlFenceDialect.SqlServer);
         string[] ends = ["", " ", "  ", "\\", " \\", "\\ ", "\0", "😀", "\\#"];
         int[] lengths = [1, 383, 384, 447, 448, 449, 450, 1000];
         var names = lengths.SelectMany(
@@ -49,7 +49,7 @@ public sealed class SqlServerTests
     }
 
     [Fact]
-    public void A_deadlock_is_a_conflict_also_in_sp_getapplock_and_a_timeout_is_not()
+    public void SQL_Server_deadlock_is_a_conflict_even_in_sp_getapplock_but_a_timeout_is_not()
     {
         var parsed = new TSql130Parser(initialQuotedIdentifiers: true).Parse(new StringReader(SqlServerDatabase.LockKey("@name")), out _);
         var checks = ((TSqlScript)parsed).Batches.Single().Statements.OfType<IfStatement>().Select(check =>
@@ -69,21 +69,21 @@ public sealed class SqlServerTests
     [InlineData(4001, -1, 8000)]
     [InlineData(8000, -1, 8000)]
     [InlineData(8001, -1, -1)]
-    public void A_parameter_has_one_of_two_sizes_and_neither_cuts_its_value(int length, int ofString, int ofBytes)
+    public void SQL_Server_parameter_has_one_of_two_sizes_and_is_never_truncated(int length, int stringSize, int binarySize)
     {
         using var connection = new SqlConnection();
 
         using var command = new SqlSession(connection).CreateCommand("", [new("@text", new string('x', length)), new("@bytes", new byte[length])]);
 
-        command.Parameters.Cast<DbParameter>().Select(parameter => parameter.Size).ShouldBe([ofString, ofBytes]);
+        command.Parameters.Cast<DbParameter>().Select(parameter => parameter.Size).ShouldBe([stringSize, binarySize]);
     }
 
     [Fact]
-    public void The_driver_is_recognized()
+    public void SqlClient_driver_is_recognized()
     {
         using var connection = new SqlConnection();
 
-        SqlDatabase.Of(connection).ShouldBe(Database);
+        SqlDatabase.Find(connection).ShouldBe(Database);
     }
 
     private sealed class ServerError : DbException

@@ -13,7 +13,7 @@ public sealed class SqliteTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_deferred_transaction_passes_neither_an_open_one_nor_a_commit_that_it_has_not_seen(bool isCommitted)
+    public async Task Deferred_transaction_fails_behind_an_open_transaction_or_an_unseen_commit(bool isCommitted)
     {
         await using var database = await TestDatabase.CreateAsync(new SqliteDriver());
         var connection = (SqliteConnection)await database.OpenAsync();
@@ -27,11 +27,11 @@ public sealed class SqliteTests
 
         (await database.Fence.GuardAsync(newer.Transaction, Newer).ShouldThrowAsync<DbException>()).Message.ShouldContain("database is locked");
 
-        await newer.GoOnRegardlessAsync(Newer);
+        await newer.ContinueAfterFailureAsync(Newer);
     }
 
     [Fact]
-    public async Task A_scope_is_refused_because_the_driver_cannot_join_it()
+    public async Task TransactionScope_is_rejected_because_the_SQLite_driver_cannot_enlist()
     {
         await using var database = await TestDatabase.CreateAsync(new SqliteDriver());
         using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);

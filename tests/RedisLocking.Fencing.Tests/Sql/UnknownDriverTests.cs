@@ -13,7 +13,7 @@ public sealed class UnknownDriverTests
     [InlineData("FAIL", "FAIL, SELECT 1", false, false)]
     [InlineData("FAIL", "FAIL", true, true)]
     [InlineData("FAIL", "", true, true)]
-    public async Task The_connection_is_closed_if_the_statement_does_not_make_the_transaction_fail(
+    public async Task Connection_is_closed_if_the_Doom_statement_does_not_abort_the_transaction(
         string? doom, string failing, bool isRolledBack, bool isClosed)
     {
         var connection = Substitute.For<DbConnection>();

@@ -12,18 +12,18 @@ public sealed class DeploymentTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public async Task Each_due_occurrence_is_complete_once_and_no_other_one_runs(int seed)
+    public async Task Only_due_occurrences_run_and_each_completes_once_across_random_deployments(int seed)
     {
         var random = new Random(seed);
         await using var fleet = new Fleet(seed % 2 == 0 ? MissedRuns.RunAll : MissedRuns.RunLatest, new Random(seed));
-        var (current, former) = (Release.Choose(random), Release.Choose(random));
+        var (current, previous) = (Release.Choose(random), Release.Choose(random));
 
         for (var deployment = 0; deployment < Deployments; deployment++)
         {
-            (current, former) = random.Next(4) switch
+            (current, previous) = random.Next(4) switch
             {
-                0 => (former, current),
-                1 => (current, former),
+                0 => (previous, current),
+                1 => (current, previous),
                 _ => (Release.Choose(random), current),
             };
             if (random.Next(3) == 0)
@@ -31,8 +31,8 @@ public sealed class DeploymentTests
             else
                 await fleet.RollAsync(current, minutesBetweenHosts: random.Next(3));
             if (random.Next(3) == 0)
-                await fleet.TryOutAsync(Release.Choose(random), minutes: random.Next(4));
-            await fleet.PassAsync(random.Next(12));
+                await fleet.RunCanaryAsync(Release.Choose(random), minutes: random.Next(4));
+            await fleet.AdvanceAsync(random.Next(12));
         }
 
         await fleet.RecreateAsync(current with { IsOld = false }, minutesDown: 0);

@@ -17,7 +17,7 @@ internal sealed class Fleet : IAsyncDisposable
     private readonly TestLocks _locks;
     private readonly MissedRuns _rule;
     private readonly Random _random;
-    private int _fate;
+    private int _nextOutcome;
 
     public Fleet(MissedRuns rule, Random random)
     {
@@ -27,7 +27,7 @@ internal sealed class Fleet : IAsyncDisposable
         Ledger = new Ledger(rule);
     }
 
-    private enum Fate
+    private enum RunOutcome
     {
         Complete,
         Kill,
@@ -47,36 +47,36 @@ internal sealed class Fleet : IAsyncDisposable
         {
             await StopAsync(slot);
             await StartAsync(slot, release);
-            await PassAsync(minutesBetweenHosts);
+            await AdvanceAsync(minutesBetweenHosts);
         }
     }
 
     /// <summary>Deploys a different release to one host and then removes that host. The other hosts are unchanged.</summary>
-    public async Task TryOutAsync(Release release, int minutes)
+    public async Task RunCanaryAsync(Release release, int minutes)
     {
         await StopAsync(0);
         await StartAsync(0, release);
-        await PassAsync(minutes);
+        await AdvanceAsync(minutes);
         await StopAsync(0);
     }
 
     public async Task RecreateAsync(Release release, int minutesDown)
     {
         await StopAllAsync();
-        await PassAsync(minutesDown);
+        await AdvanceAsync(minutesDown);
         await RollAsync(release, minutesBetweenHosts: 0);
     }
 
-    public async Task PassAsync(int minutes)
+    public async Task AdvanceAsync(int minutes)
     {
         for (var minute = 0; minute < minutes; minute++)
         {
             // This outcome applies to the first run of this minute, on whichever host acquires the lock.
-            _fate = (int)(_random.Next(8) switch { 0 => Fate.Kill, 1 => Fate.Stop, _ => Fate.Complete });
+            _nextOutcome = (int)(_random.Next(8) switch { 0 => RunOutcome.Kill, 1 => RunOutcome.Stop, _ => RunOutcome.Complete });
             Ledger.OnMinute(_time.GetUtcNow() + HalfMinute, Up);
             _time.Advance(HalfMinute);
             await SettleAsync();
-            _fate = (int)Fate.Complete;
+            _nextOutcome = (int)RunOutcome.Complete;
             _time.Advance(HalfMinute);
             await SettleAsync();
         }
@@ -91,7 +91,7 @@ internal sealed class Fleet : IAsyncDisposable
     private async Task StartAsync(int slot, Release release)
     {
         Ledger.OnStart(_time.GetUtcNow(), release, Up);
-        var host = _hosts[slot] = new Host(release, new SleepWatch(_time));
+        var host = _hosts[slot] = new Host(release, new SleepDetectingClock(_time));
         if (release.IsOld)
             host.Old = new OldScheduler(_locks, Name, CronSchedule.Parse(release.Cron, "UTC"), _rule, _time);
         else
@@ -118,13 +118,13 @@ internal sealed class Fleet : IAsyncDisposable
     private async Task SettleAsync()
     {
         foreach (var host in _hosts.OfType<Host>().Where(host => host.Release.IsOld))
-            await host.Old!.RunDueAsync(run => Ledger.Ran(run.Occurrence, host.Release, isComplete: true)).WithPatience();
+            await host.Old!.RunDueAsync(run => Ledger.RecordRun(run.Occurrence, host.Release, isComplete: true)).WithTestTimeout();
 
         for (var slot = 0; slot < _hosts.Length; slot++)
         {
             if (_hosts[slot] is not { Server: not null } host)
                 continue;
-            await Task.WhenAny(host.Time.Asleep, host.Leaves.Task).WithPatience();
+            await Task.WhenAny(host.Time.Asleep, host.Leaves.Task).WithTestTimeout();
             if (host.Leaves.Task.IsCompleted)
                 await StopAsync(slot);
         }
@@ -132,21 +132,21 @@ internal sealed class Fleet : IAsyncDisposable
 
     private async Task WorkAsync(Host host, JobRun run, CancellationToken cancellationToken)
     {
-        var fate = (Fate)Interlocked.Exchange(ref _fate, (int)Fate.Complete);
-        Ledger.Ran(run.Occurrence, host.Release, isComplete: fate == Fate.Complete);
-        if (fate == Fate.Complete)
+        var outcome = (RunOutcome)Interlocked.Exchange(ref _nextOutcome, (int)RunOutcome.Complete);
+        Ledger.RecordRun(run.Occurrence, host.Release, isComplete: outcome == RunOutcome.Complete);
+        if (outcome == RunOutcome.Complete)
             return;
 
         Interruptions++;
         host.Leaves.SetResult();
-        if (fate == Fate.Kill)
+        if (outcome == RunOutcome.Kill)
             _locks.Lose(Name);
         else
-            host.Server!.BeginToStop();
+            host.Server!.RequestStop();
         await Task.Delay(Timeout.Infinite, cancellationToken);
     }
 
-    private sealed record Host(Release Release, SleepWatch Time)
+    private sealed record Host(Release Release, SleepDetectingClock Time)
     {
         public CronServer? Server { get; set; }
 

@@ -7,7 +7,7 @@ namespace RedisLocking.Hosting.Tests.Deployments;
 internal sealed class Ledger(MissedRuns rule)
 {
     /// <summary>A host corrects the job record once a minute, so the record can contain a removed schedule for this long.</summary>
-    private static readonly TimeSpan Trace = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxRecordAge = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentQueue<(DateTimeOffset Occurrence, Release By, bool IsComplete)> _runs = new();
     private readonly Dictionary<Release, DateTimeOffset> _lastUp = [];
@@ -15,7 +15,7 @@ internal sealed class Ledger(MissedRuns rule)
     private readonly HashSet<DateTimeOffset> _allowed = [];
     private readonly List<DateTimeOffset> _outage = [];
 
-    public void Ran(DateTimeOffset occurrence, Release by, bool isComplete) => _runs.Enqueue((occurrence, by, isComplete));
+    public void RecordRun(DateTimeOffset occurrence, Release by, bool isComplete) => _runs.Enqueue((occurrence, by, isComplete));
 
     /// <summary>Records the running hosts. Call this method at each whole minute, before the hosts act.</summary>
     public void OnMinute(DateTimeOffset now, IReadOnlyList<Release> up)
@@ -60,9 +60,9 @@ internal sealed class Ledger(MissedRuns rule)
                 .Select(run => $"{run.Occurrence:HH:mm} was not due, but {run.By} ran it"));
     }
 
-    private Release[] Latest(Func<Release, bool> counts)
+    private Release[] Latest(Func<Release, bool> filter)
     {
-        var hosts = _lastUp.Where(host => counts(host.Key)).ToList();
-        return [.. hosts.Where(host => hosts.Max(other => other.Value) - host.Value <= Trace).Select(host => host.Key)];
+        var hosts = _lastUp.Where(host => filter(host.Key)).ToList();
+        return [.. hosts.Where(host => hosts.Max(other => other.Value) - host.Value <= MaxRecordAge).Select(host => host.Key)];
     }
 }

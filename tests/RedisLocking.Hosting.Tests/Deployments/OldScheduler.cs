@@ -27,9 +27,9 @@ internal sealed class OldScheduler(ILockProvider locks, LockName name, CronSched
         if (status.LastStarted != status.LastCompleted)
             return status.LastStarted;
 
-        var first = schedule.After(status.LastStarted ?? (status.Registered < _started ? status.Registered.Value : _started));
+        var first = schedule.GetNext(status.LastStarted ?? (status.Registered < _started ? status.Registered.Value : _started));
         if (first > status.Now)
             return null;
-        return rule == MissedRuns.RunAll ? first : schedule.AtOrBefore(status.Now);
+        return rule == MissedRuns.RunAll ? first : schedule.GetLatest(status.Now);
     }
 }

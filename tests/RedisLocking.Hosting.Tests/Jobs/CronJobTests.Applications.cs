@@ -10,7 +10,7 @@ public sealed partial class CronJobTests
     [Theory]
     [InlineData("Shop", "00:00 #2")]
     [InlineData("Billing", null)]
-    public async Task An_open_occurrence_of_another_schedule_is_taken_over_only_by_its_own_application(string application, string? run)
+    public async Task Incomplete_occurrence_of_another_schedule_is_resumed_only_by_the_same_application(string application, string? run)
     {
         var shop = _locks.Job("report", new() { Scheduler = new("Shop") { Schedule = "0 * * * * (UTC)" } });
         await Should.ThrowAsync<IOException>(() => shop.RunOnceAsync(Midnight, (_, _) => throw new IOException()));
@@ -25,25 +25,25 @@ public sealed partial class CronJobTests
     [Theory]
     [InlineData("Billing", "Production")]
     [InlineData("Shop", "Staging")]
-    public async Task Two_applications_with_one_name_of_a_job_are_both_warned_once_an_hour(string application, string environment)
+    public async Task Two_applications_with_the_same_job_name_each_log_one_warning_per_hour(string application, string environment)
     {
         await using var shop = await StartAsAsync("Shop", EachMinute);
         await UntilDueAsync(1, shop);
         await using var other = await StartAsAsync(application, EachMinute, environment);
 
-        await PassAsync(3, shop, other);
+        await AdvanceAsync(3, shop, other);
 
         shop.Log.Count($"Job 'report' of 'Shop' (Production) is also scheduled by '{application}' ({environment})").ShouldBe(1);
         other.Log.Count(TwoApplications).ShouldBe(1);
     }
 
     [Fact]
-    public async Task A_prefix_keeps_the_jobs_of_an_application_apart()
+    public async Task NamePrefix_separates_the_jobs_of_two_applications()
     {
         await using var shop = await StartAsAsync("Shop", EachMinute);
         await using var billing = await StartAsAsync("Billing", EachMinute, all: options => options.NamePrefix = "billing:");
 
-        await PassAsync(1, shop, billing);
+        await AdvanceAsync(1, shop, billing);
 
         _runs.ShouldBe(["00:01 #1", "00:01 #1"]);
         (await _locks.Job("billing:report").GetStatusAsync()).StartedBy!.Application.ShouldBe("Billing");
@@ -51,24 +51,24 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public async Task Applications_that_share_a_job_on_purpose_are_not_warned()
+    public async Task No_warning_is_logged_if_applications_intentionally_share_a_job()
     {
         await using var web = await StartAsAsync("Web", "@every_minute", all: options => options.Application = "shop");
         await using var worker = await StartAsAsync("Worker", EachMinute, "Canary", options => options.Application = "shop");
 
-        await PassAsync(2, web, worker);
+        await AdvanceAsync(2, web, worker);
 
         _runs.ShouldBe(["00:01 #1", "00:02 #1"]);
         web.Log.Lines.Concat(worker.Log.Lines).ShouldNotContain(line => line.Contains(TwoApplications) || line.Contains(TwoSchedules));
     }
 
     [Fact]
-    public async Task A_wrong_option_for_all_jobs_stops_the_start()
+    public async Task Startup_fails_if_JobSchedulerOptions_are_invalid()
     {
-        (await RefusalAsync(options => options.NamePrefix = new string('a', 2_000))).ShouldStartWith("JobSchedulerOptions.NamePrefix is invalid.");
-        (await RefusalAsync(options => options.Application = " ")).ShouldStartWith("JobSchedulerOptions.Application is invalid.");
+        (await GetStartupErrorAsync(options => options.NamePrefix = new string('a', 2_000))).ShouldStartWith("JobSchedulerOptions.NamePrefix is invalid.");
+        (await GetStartupErrorAsync(options => options.Application = " ")).ShouldStartWith("JobSchedulerOptions.Application is invalid.");
 
-        async Task<string> RefusalAsync(Action<JobSchedulerOptions> all) =>
+        async Task<string> GetStartupErrorAsync(Action<JobSchedulerOptions> all) =>
             (await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute, all: all))).Message;
     }
 

@@ -7,7 +7,7 @@ namespace RedisLocking.Hosting.Tests.Jobs;
 public sealed partial class CronJobTests
 {
     [Fact]
-    public async Task A_failing_job_is_tried_again_after_the_delay_and_then_given_up_until_its_next_occurrence()
+    public async Task Failing_job_is_retried_after_the_delay_and_then_abandoned_until_its_next_occurrence()
     {
         await using var server = await StartAsync((run, _) => throw new IOException(Record(run)));
         await _time.UntilArmedAsync();
@@ -28,7 +28,7 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public async Task A_server_that_stops_leaves_its_run_to_the_next_one_without_using_up_an_attempt()
+    public async Task Run_of_a_stopped_instance_is_resumed_by_another_without_using_up_an_attempt()
     {
         await using var old = await StartAsync(
             (run, cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), Task.Delay(Timeout.Infinite, cancellationToken)));
@@ -45,7 +45,7 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public async Task An_occurrence_during_an_outage_runs_afterwards_even_if_it_is_the_first()
+    public async Task First_occurrence_runs_after_an_outage_in_which_it_was_due()
     {
         var outage = _locks.Fail("report");
         await using var server = await StartAsync();
@@ -63,7 +63,7 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public async Task An_outage_at_the_end_of_a_run_does_not_repeat_the_work()
+    public async Task Outage_at_the_completion_of_a_run_does_not_run_the_job_again()
     {
         IDisposable? outage = null;
         await using var server = await StartAsync((run, cancellationToken) =>
@@ -73,7 +73,7 @@ public sealed partial class CronJobTests
         });
         await _time.UntilArmedAsync();
         _time.Advance(TimeSpan.FromSeconds(30));
-        await Eventually.BecomesTrueAsync(() => _locks.History.Any(one => one.Kind == LockEventKind.Unavailable), "the completion has failed");
+        await Eventually.BecomesTrueAsync(() => _locks.History.Any(entry => entry.Kind == LockEventKind.Unavailable), "the completion has failed");
         await _time.UntilArmedAsync();
 
         outage!.Dispose();
@@ -84,7 +84,7 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public async Task Work_that_hangs_beyond_its_lease_does_not_stop_the_schedule()
+    public async Task Job_that_hangs_after_losing_its_lease_does_not_block_the_schedule()
     {
         var never = new TaskCompletionSource();
         await using var server = await StartAsync(
@@ -105,7 +105,7 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public async Task A_run_under_a_wrong_date_of_the_store_is_an_error_and_no_success()
+    public async Task Run_with_a_future_date_logs_an_error_and_is_not_reported_as_a_success()
     {
         _time.StepWallClock(TimeSpan.FromDays(30));
         await _locks.Job("report").RunOnceAsync(Midnight.AddDays(30), Succeed);
@@ -119,10 +119,10 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public void A_server_forgets_a_wrong_date_with_the_record()
+    public void Planner_discards_a_future_occurrence_after_the_job_record_is_deleted()
     {
         var planner = new CronPlanner(new JobScheduler("Shop"), CronSchedule.Parse(EachMinute, "UTC"), MissedRuns.RunLatest);
-        planner.Settle(Midnight.AddDays(30));
+        planner.MarkFinished(Midnight.AddDays(30));
 
         planner.Next(new JobStatus(Midnight, null, 0, null, null), since: Midnight).Occurrence.ShouldBe(Midnight + Minute);
     }

@@ -13,7 +13,7 @@ public sealed partial class CronJobTests
     [InlineData("2 * * * *", "UTC", 62)]
     [InlineData("1 * * * *", "Asia/Kathmandu", 76)]
     [InlineData("*/2 * * * *", "UTC", 32)]
-    public async Task A_changed_schedule_begins_with_its_next_occurrence(string cron, string zone, int next)
+    public async Task Changed_schedule_applies_from_its_next_occurrence(string cron, string zone, int next)
     {
         await RunUntilHalfPastAsync("1 * * * *");
 
@@ -29,7 +29,7 @@ public sealed partial class CronJobTests
     [InlineData("1,20 * * * *", "Etc/UTC", "00:20 #1")]
     [InlineData("1,10,20 * * * *", "UTC", "00:20 #1")]
     [InlineData("1,25 * * * *", "UTC", null)]
-    public async Task An_occurrence_that_a_deployment_has_missed_runs_if_both_schedules_have_it_and_is_warned_of_otherwise(
+    public async Task Occurrence_missed_during_a_deployment_runs_if_both_schedules_have_it_and_otherwise_logs_a_warning(
         string cron, string zone, string? run)
     {
         await RunUntilHalfPastAsync("1,20 * * * *");
@@ -45,11 +45,11 @@ public sealed partial class CronJobTests
     [Theory]
     [InlineData("1,20 * * * *", 61, "00:20 #1")]
     [InlineData("2,20 * * * *", 62, null)]
-    public async Task The_record_of_an_old_host_is_caught_up_only_if_its_last_run_fits_the_schedule(string cron, int next, string? run)
+    public async Task Occurrence_missed_by_an_old_host_runs_only_if_its_last_run_matches_the_schedule(string cron, int next, string? run)
     {
         var old = new OldScheduler(_locks, "report", CronSchedule.Parse("1,20 * * * *", "UTC"), MissedRuns.RunLatest, _time);
         _time.Advance(Minute);
-        await old.RunDueAsync(one => Record(one));
+        await old.RunDueAsync(oldRun => Record(oldRun));
         _time.Advance(29 * Minute);
 
         await using var deployed = await CronServer.StartAsync(_locks, _time, cron, Succeed);
@@ -61,9 +61,9 @@ public sealed partial class CronJobTests
     [Theory]
     [InlineData("1 * * * *", "40 * * * *", 1)]
     [InlineData("1,40 * * * *", "1,40 * * * *", 0)]
-    public async Task A_missed_occurrence_is_warned_of_if_its_schedule_may_have_been_rolled_back(string former, string cron, int warnings)
+    public async Task Warning_is_logged_for_a_missed_occurrence_if_its_schedule_might_have_been_rolled_back(string previous, string cron, int warnings)
     {
-        await RunUntilHalfPastAsync(former);
+        await RunUntilHalfPastAsync(previous);
         await using (var first = await CronServer.StartAsync(_locks, _time, cron, Succeed))
             await UntilDueAsync(40, first);
         _time.Advance(15 * Minute);
@@ -77,7 +77,7 @@ public sealed partial class CronJobTests
     [Theory]
     [InlineData("1 * * * *", 1)]
     [InlineData("0,1 * * * *", 60)]
-    public void Skip_drops_an_occurrence_that_was_due_during_a_run_only_if_the_run_was_of_its_schedule(string cron, int next)
+    public void Skip_drops_an_occurrence_that_was_due_during_a_run_only_if_the_run_has_the_same_schedule(string cron, int next)
     {
         var own = new JobScheduler("Shop") { Schedule = $"{cron} (UTC)" };
         var now = Midnight + Minute + TimeSpan.FromSeconds(1);
@@ -87,7 +87,7 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public async Task A_canary_that_is_gone_does_not_keep_the_last_server_from_catching_up_after_its_restart()
+    public async Task Restarted_instance_runs_its_missed_occurrence_after_a_canary_is_removed()
     {
         await using (var staying = await CronServer.StartAsync(_locks, _time, "20 * * * *", Succeed))
         {
@@ -104,7 +104,7 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public async Task An_occurrence_that_the_entry_of_a_canary_hides_is_warned_of()
+    public async Task Warning_is_logged_for_an_occurrence_that_is_dropped_because_of_a_canary()
     {
         await RunUntilHalfPastAsync("1,20 * * * *");
         await _locks.Job("report", new() { Scheduler = JobSchedulers.ProcessDefault with { Schedule = "50 * * * * (UTC)" } })
@@ -117,9 +117,9 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public async Task After_a_least_hold_that_outlasts_occurrences_the_latest_one_runs()
+    public async Task Latest_occurrence_runs_after_a_MinHold_that_outlasts_multiple_occurrences()
     {
-        var time = new SleepWatch(_time);
+        var time = new SleepDetectingClock(_time);
         await using var server = await CronServer.StartAsync(_locks, time, EachMinute, Succeed, options => options.Lease = new() { MinHold = 2.5 * Minute });
 
         // The run of 00:01 holds the mutex until 00:03:30. Meanwhile, the instance sleeps or waits for the mutex.
@@ -135,7 +135,7 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public async Task Two_schedules_side_by_side_are_warned_of()
+    public async Task Warning_is_logged_if_two_instances_have_different_schedules()
     {
         await using var odd = await CronServer.StartAsync(_locks, _time, "1-59/2 * * * *", Succeed);
         await UntilDueAsync(1, odd);
@@ -156,7 +156,7 @@ public sealed partial class CronJobTests
     [InlineData("0 0 8 ? * MON#2", 0)]
     [InlineData("0 0 8 * * 2", 0)]
     [InlineData("0 0 8 2 * ?", 0)]
-    public async Task A_numbered_weekday_in_the_style_of_Quartz_is_warned_of(string cron, int warnings)
+    public async Task Warning_is_logged_for_a_numbered_weekday_in_the_Quartz_format(string cron, int warnings)
     {
         await using var server = await CronServer.StartAsync(_locks, _time, cron, Succeed);
 
@@ -205,7 +205,7 @@ public sealed partial class CronJobTests
         _time.Advance(29 * Minute);
     }
 
-    private async Task PassAsync(int minutes, params CronServer[] servers)
+    private async Task AdvanceAsync(int minutes, params CronServer[] servers)
     {
         await UntilDueAsync(1, servers);
         for (var minute = 1; minute <= minutes; minute++)

@@ -6,7 +6,7 @@ namespace RedisLocking.Hosting.Tests.Jobs;
 public sealed partial class CronJobTests
 {
     [Fact]
-    public async Task A_run_that_holds_up_the_schedule_is_warned_of_each_time_that_it_has_lasted_twice_as_long()
+    public async Task Run_that_delays_the_schedule_logs_a_warning_each_time_its_duration_doubles()
     {
         await using var server = await StartRunAsync("1,4 * * * *", (_, cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken));
 
@@ -19,12 +19,12 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public async Task A_run_that_ignores_its_cancellation_and_then_returns_is_warned_of_twice()
+    public async Task Run_that_ignores_its_cancellation_and_then_returns_logs_two_warnings()
     {
         var end = new TaskCompletionSource();
         await using var server = await StartRunAsync(EachMinute, (_, _) => end.Task);
 
-        server.BeginToStop();
+        server.RequestStop();
         await _time.UntilArmedAsync(2);
         _time.Advance(TimeSpan.FromSeconds(5));
         end.SetResult();
@@ -35,7 +35,7 @@ public sealed partial class CronJobTests
     }
 
     [Fact]
-    public async Task An_interrupted_run_that_starts_late_under_Skip_is_warned_of()
+    public async Task Interrupted_run_that_starts_late_under_Skip_logs_a_warning()
     {
         await Should.ThrowAsync<IOException>(() => _locks.Job("report").RunOnceAsync(Midnight, (_, _) => throw new IOException()));
         _time.Advance(9.5 * Minute);

@@ -24,7 +24,7 @@ public sealed partial class CronJobTests : IDisposable
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task Of_three_servers_one_runs_each_occurrence_and_all_report_the_last_success()
+    public async Task One_of_three_instances_runs_each_occurrence_and_all_report_the_last_success()
     {
         await using CronServer a = await StartAsync(), b = await StartAsync(), c = await StartAsync();
         await _time.UntilArmedAsync(3);
@@ -43,18 +43,18 @@ public sealed partial class CronJobTests : IDisposable
     }
 
     [Fact]
-    public async Task The_schedule_follows_the_clock_of_the_store()
+    public async Task Cron_schedule_follows_the_clock_of_the_store()
     {
-        var ownClock = new ManualTime(Midnight.AddYears(1));
+        var instanceClock = new ManualTime(Midnight.AddYears(1));
 
-        await using var server = await CronServer.StartAsync(_locks, ownClock, EachMinute, Succeed);
+        await using var server = await CronServer.StartAsync(_locks, instanceClock, EachMinute, Succeed);
 
         await UntilDueAsync(1, server);
         _runs.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task The_first_occurrence_is_caught_up_too()
+    public async Task Missed_first_occurrence_runs_after_a_restart()
     {
         await using (var deployed = await StartAsync())
             await UntilDueAsync(1, deployed);
@@ -70,7 +70,7 @@ public sealed partial class CronJobTests : IDisposable
     [InlineData(MissedRuns.RunLatest, "00:30 #1")]
     [InlineData(MissedRuns.RunAll, "00:10 #1", "00:20 #1", "00:30 #1")]
     [InlineData(MissedRuns.Skip)]
-    public async Task The_rule_decides_about_the_occurrences_for_which_no_server_ran(MissedRuns rule, params string[] expected)
+    public async Task MissedRuns_determines_which_occurrences_run_after_downtime(MissedRuns rule, params string[] expected)
     {
         await _locks.Job("report").RunOnceAsync(Midnight, (_, _) => Task.CompletedTask);
         _time.Advance(35 * Minute);
@@ -86,7 +86,7 @@ public sealed partial class CronJobTests : IDisposable
     [InlineData(MissedRuns.RunLatest, "00:01 #1", "00:03 #1")]
     [InlineData(MissedRuns.RunAll, "00:01 #1", "00:02 #1", "00:03 #1")]
     [InlineData(MissedRuns.Skip, "00:01 #1")]
-    public async Task The_rule_decides_about_the_occurrences_during_a_long_run(MissedRuns rule, params string[] expected)
+    public async Task MissedRuns_determines_which_occurrences_run_after_a_long_run(MissedRuns rule, params string[] expected)
     {
         var end = new TaskCompletionSource();
         Task Work(JobRun run, CancellationToken cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), end.Task);

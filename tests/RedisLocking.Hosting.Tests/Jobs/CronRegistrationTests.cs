@@ -20,42 +20,42 @@ public sealed class CronRegistrationTests
     [InlineData("0 2 30 2 *", "UTC", "specifies a day that does not exist")]
     [InlineData("0 2 * * *", "Europe/Berlim", "The time zone 'Europe/Berlim' is unknown on this machine. Use an IANA name")]
     [InlineData("0 2 * * *", "", "The time zone '' is unknown")]
-    public void A_wrong_expression_or_zone_is_refused(string cron, string zone, string reason)
+    public void AddCronJob_throws_for_an_invalid_expression_or_time_zone(string cron, string zone, string reason)
     {
-        var refused = Should.Throw<ArgumentException>(() => new ServiceCollection().AddCronJob<Report>("report", cron, options => options.TimeZone = zone));
+        var exception = Should.Throw<ArgumentException>(() => new ServiceCollection().AddCronJob<Report>("report", cron, options => options.TimeZone = zone));
 
-        refused.Message.ShouldStartWith("Job 'report': ");
-        refused.Message.ShouldContain(reason);
+        exception.Message.ShouldStartWith("Job 'report': ");
+        exception.Message.ShouldContain(reason);
     }
 
     [Fact]
-    public void A_wrong_option_is_refused()
+    public void AddCronJob_throws_for_an_invalid_option()
     {
-        Refusal(options => options.MaxAttempts = 0).ShouldContain("MaxAttempts must be 1 or more");
-        Refusal(options => options.RetryDelay = TimeSpan.FromHours(25)).ShouldContain("RetryDelay must be between 0 and 24 h");
-        Refusal(options => options.RetryDelay = Timeout.InfiniteTimeSpan).ShouldContain("RetryDelay must be between 0 and 24 h");
-        Refusal(options => options.MissedRuns = (MissedRuns)7).ShouldContain("MissedRuns must be");
+        GetError(options => options.MaxAttempts = 0).ShouldContain("MaxAttempts must be 1 or more");
+        GetError(options => options.RetryDelay = TimeSpan.FromHours(25)).ShouldContain("RetryDelay must be between 0 and 24 h");
+        GetError(options => options.RetryDelay = Timeout.InfiniteTimeSpan).ShouldContain("RetryDelay must be between 0 and 24 h");
+        GetError(options => options.MissedRuns = (MissedRuns)7).ShouldContain("MissedRuns must be");
 
-        static string Refusal(Action<CronJobOptions> configure) =>
+        static string GetError(Action<CronJobOptions> configure) =>
             Should.Throw<ArgumentException>(() => new ServiceCollection().AddCronJob<Report>("report", "@daily", configure)).Message;
     }
 
     [Fact]
-    public void Two_jobs_cannot_share_a_name() =>
+    public void AddCronJob_throws_for_a_duplicate_name() =>
         Should.Throw<ArgumentException>(() => new ServiceCollection().AddCronJob<Report>("report", "@daily").AddCronJob<Report>("report", "@hourly"))
             .Message.ShouldContain("A job named 'report' is already registered");
 
     [Fact]
-    public async Task A_job_whose_service_is_missing_stops_the_start() =>
+    public async Task Startup_fails_if_a_dependency_of_a_job_is_not_registered() =>
         (await StartAsync(services => services.AddInMemoryLocking().AddCronJob<Report>("report", "@daily"))).ShouldContain(nameof(HttpClient));
 
     [Fact]
-    public async Task A_service_that_a_factory_misses_stops_the_start() =>
+    public async Task Startup_fails_if_a_factory_for_a_job_dependency_needs_an_unregistered_service() =>
         (await StartAsync(services => services.AddInMemoryLocking().AddScoped(scope => new HttpClient(scope.GetRequiredService<HttpMessageHandler>()))
             .AddCronJob<Report>("report", "@daily"))).ShouldContain(nameof(HttpMessageHandler));
 
     [Fact]
-    public async Task A_service_that_fails_until_a_migration_has_run_is_only_logged()
+    public async Task Exception_from_a_job_dependency_at_startup_is_only_logged()
     {
         using var log = new RecordedLog(LogLevel.Warning);
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
@@ -70,7 +70,7 @@ public sealed class CronRegistrationTests
     }
 
     [Fact]
-    public async Task A_missing_provider_stops_the_start() =>
+    public async Task Startup_fails_if_the_keyed_provider_of_a_job_is_not_registered() =>
         (await StartAsync(services => services.AddInMemoryLocking().AddCronJob<Report>("report", "@daily", options => options.ProviderKey = "other")))
             .ShouldContain(nameof(ILockProvider));
 

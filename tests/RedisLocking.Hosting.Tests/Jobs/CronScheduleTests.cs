@@ -13,7 +13,7 @@ public sealed class CronScheduleTests
     [InlineData("30 2 * * *", "2030-03-30 00:00Z", "03-30 01:30", "03-31 01:00", "04-01 00:30")]
     [InlineData("30 2 * * *", "2030-10-26 00:00Z", "10-26 00:30", "10-27 00:30", "10-28 01:30")]
     [InlineData("30 * * * *", "2030-10-26 23:00Z", "10-26 23:30", "10-27 00:30", "10-27 01:30")]
-    public async Task A_daily_job_runs_once_on_the_days_of_daylight_saving_time_and_an_hourly_job_each_hour(
+    public async Task Daily_job_runs_once_and_hourly_job_runs_each_hour_across_daylight_saving_transitions(
         string cron, string start, params string[] expectedInUtc)
     {
         var time = new TestSupport.ManualTime(Parse(start));
@@ -41,17 +41,17 @@ public sealed class CronScheduleTests
     [InlineData("15 1-3 * * *")]
     [InlineData("0 */2 * * *")]
     [InlineData("@daily")]
-    public void The_latest_occurrence_is_one_of_those_that_follow_each_other_across_both_changes(string cron)
+    public void Latest_occurrence_matches_the_sequence_of_next_occurrences_across_transitions(string cron)
     {
         foreach (var (zone, day) in new[] { (Berlin, "2030-03-29"), (Berlin, "2030-10-25"), ("America/Santiago", "2030-04-05"), ("America/Santiago", "2030-09-06"), ("Australia/Lord_Howe", "2030-04-04"), ("Australia/Lord_Howe", "2030-10-03") })
         {
             var schedule = CronSchedule.Parse(cron, zone);
-            var latest = schedule.After(Parse(day + " 00:00Z"));
+            var latest = schedule.GetNext(Parse(day + " 00:00Z"));
             for (var (now, end) = (latest, latest.AddDays(4)); now < end; now = now.AddSeconds(299.5))
             {
-                while (schedule.After(latest) <= now)
-                    latest = schedule.After(latest);
-                schedule.AtOrBefore(now).ShouldBe(latest, $"in {zone} at {now:u}");
+                while (schedule.GetNext(latest) <= now)
+                    latest = schedule.GetNext(latest);
+                schedule.GetLatest(now).ShouldBe(latest, $"in {zone} at {now:u}");
             }
         }
     }
@@ -61,8 +61,8 @@ public sealed class CronScheduleTests
     [InlineData("  0\t2  * * * \r\n")]
     [InlineData("0 0 2 * * ?")]
     [InlineData("0 2 * jan TUE")]
-    public void Ordinary_spellings_work(string cron) =>
-        CronSchedule.Parse(cron, " UTC ").After(Parse("2030-01-01 00:00Z")).ShouldBe(Parse("2030-01-01 02:00Z"));
+    public void Common_variants_of_a_cron_expression_are_accepted(string cron) =>
+        CronSchedule.Parse(cron, " UTC ").GetNext(Parse("2030-01-01 00:00Z")).ShouldBe(Parse("2030-01-01 02:00Z"));
 
     private static DateTimeOffset Parse(string time) => DateTimeOffset.Parse(time, CultureInfo.InvariantCulture);
 }

@@ -51,7 +51,7 @@ internal sealed class CronServer : IAsyncDisposable
         return values;
     }
 
-    public void BeginToStop() => _host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+    public void RequestStop() => _host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
 
     public Task StopAsync() => _host.StopAsync();
 

@@ -21,7 +21,7 @@ internal sealed partial class RecordedCompletions : IDisposable
         await _client.ConnectAsync(IPAddress.Loopback, server.Port);
         await _client.GetStream().WriteAsync("MONITOR\r\n"u8.ToArray());
         var lines = new StreamReader(_client.GetStream());
-        (await lines.ReadLineAsync().WithPatience()).ShouldBe("+OK");
+        (await lines.ReadLineAsync().WithTestTimeout()).ShouldBe("+OK");
         _ = ReadAsync(lines);
     }
 

@@ -10,14 +10,14 @@ public sealed class ScheduleOracleTests
 {
     [Fact]
     [Tier.Campaign]
-    public void Each_schedule_has_the_occurrences_of_a_walk_over_the_minutes()
+    public void Occurrences_match_a_minute_by_minute_scan_in_every_time_zone()
     {
         var changing = new List<string>();
-        foreach (var walk in MinuteWalk.OfAllZones())
+        foreach (var walk in ScheduleOracle.ForAllZones())
         {
             if (walk.Changes.Count > 0)
                 changing.Add(walk.Zone.Id);
-            foreach (var plain in MinuteWalk.Schedules)
+            foreach (var plain in ScheduleOracle.Schedules)
                 Compare(walk, plain);
         }
 
@@ -32,31 +32,31 @@ public sealed class ScheduleOracleTests
     [InlineData("America/Havana")]
     [InlineData("Australia/Lord_Howe")]
     [InlineData("Antarctica/Troll")]
-    public void The_occurrences_are_those_of_Cronos_where_it_knows_the_zone(string zoneName)
+    public void Occurrences_match_Cronos_in_the_time_zones_that_it_handles_correctly(string zoneName)
     {
         var zone = TimeZoneInfo.FindSystemTimeZoneById(zoneName);
-        foreach (var text in MinuteWalk.Schedules.Select(plain => plain.Expression).Concat(["@hourly", "0 1/1 * * *", "0,30 1-2 * * *", "0/30 30 1,2 * * ?"]))
+        foreach (var text in ScheduleOracle.Schedules.Select(plain => plain.Expression).Concat(["@hourly", "0 1/1 * * *", "0,30 1-2 * * *", "0/30 30 1,2 * * ?"]))
         {
             var expression = CronExpression.Parse(text, text.Split(' ').Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
-            var expected = expression.GetOccurrences(MinuteWalk.Start, MinuteWalk.End, zone, fromInclusive: false, toInclusive: true);
+            var expected = expression.GetOccurrences(ScheduleOracle.Start, ScheduleOracle.End, zone, fromInclusive: false, toInclusive: true);
 
-            FindDifference(CronSchedule.Parse(text, zoneName).Between(MinuteWalk.Start, MinuteWalk.End), expected).ShouldBeNull(text);
+            FindDifference(CronSchedule.Parse(text, zoneName).Between(ScheduleOracle.Start, ScheduleOracle.End), expected).ShouldBeNull(text);
         }
     }
 
-    private static void Compare(MinuteWalk walk, PlainSchedule plain)
+    private static void Compare(ScheduleOracle walk, ReferenceSchedule plain)
     {
         var schedule = CronSchedule.Parse(plain.Expression, walk.Zone.Id);
         var expected = walk.Find(plain);
         var where = $"{plain.Expression} in {walk.Zone.Id}";
-        FindDifference(schedule.Between(MinuteWalk.Start, MinuteWalk.End), expected).ShouldBeNull(where);
+        FindDifference(schedule.Between(ScheduleOracle.Start, ScheduleOracle.End), expected).ShouldBeNull(where);
 
         // A host can query the schedule at any time, not only at an occurrence.
         DateTimeOffset[] sorted = [.. expected];
         foreach (var now in walk.Changes.SelectMany(change => Enumerable.Range(-15, 31).Select(step => change.AddSeconds(step * 599.5))))
         {
             var next = Array.BinarySearch(sorted, now) is var index && index >= 0 ? index + 1 : ~index;
-            if (next > 0 && next < sorted.Length && (schedule.AtOrBefore(now), schedule.After(now)) is var found && found != (sorted[next - 1], sorted[next]))
+            if (next > 0 && next < sorted.Length && (schedule.GetLatest(now), schedule.GetNext(now)) is var found && found != (sorted[next - 1], sorted[next]))
                 Assert.Fail($"{where} at {now:O} is between {found}, and not between {(sorted[next - 1], sorted[next])}.");
         }
     }

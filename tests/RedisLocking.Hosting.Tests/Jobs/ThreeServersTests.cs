@@ -29,7 +29,7 @@ public sealed class ThreeServersTests
     [Theory]
     [InlineData("cron", 195)]
     [InlineData("own", 140)]
-    public async Task Each_occurrence_is_recorded_as_complete_exactly_once(string scheduler, int due)
+    public async Task Each_occurrence_completes_exactly_once_while_processes_are_killed_and_paused(string scheduler, int due)
     {
         await using var redis = await RedisServer.StartAsync();
         using var completions = new RecordedCompletions();
@@ -66,7 +66,7 @@ public sealed class ThreeServersTests
             while (true)
             {
                 await using var worker = await start();
-                await AnswerUntilKilledAsync(worker, first, end);
+                await RespondUntilKilledAsync(worker, first, end);
             }
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
@@ -75,7 +75,7 @@ public sealed class ThreeServersTests
         }
     }
 
-    private async Task AnswerUntilKilledAsync(WorkerProcess worker, long first, CancellationToken end)
+    private async Task RespondUntilKilledAsync(WorkerProcess worker, long first, CancellationToken end)
     {
         try
         {

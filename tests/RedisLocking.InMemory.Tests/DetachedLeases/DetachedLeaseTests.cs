@@ -21,7 +21,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
         await DetachAsync(_locks.Mutex("document:42"));
         _time.Advance(Ttl - TimeSpan.FromMilliseconds(300));
 
-        var conflict = await Should.ThrowAsync<LockConflictException>(() => _locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience());
+        var conflict = await Should.ThrowAsync<LockConflictException>(() => _locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
 
         conflict.RetryAfter.ShouldBe(TimeSpan.FromMilliseconds(300));
     }
@@ -84,7 +84,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
 
         Should.Throw<LockLostException>(held.ThrowIfLost).Message.ShouldContain("provider");
         (await held.ReleaseAsync()).ShouldBeTrue();
-        await Should.ThrowAsync<ObjectDisposedException>(() => detached.CheckAsync().WithPatience());
+        await Should.ThrowAsync<ObjectDisposedException>(() => detached.CheckAsync().WithTestTimeout());
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
 
         var detached = _locks.Attach(await reader.DetachAsync(Ttl));
 
-        await Should.ThrowAsync<LockLostException>(() => upgrading.WithPatience());
+        await Should.ThrowAsync<LockLostException>(() => upgrading.WithTestTimeout());
         (await detached.ReleaseAsync()).ShouldBeTrue();
         other.ThrowIfLost();
     }

@@ -20,7 +20,7 @@ public sealed class DevelopmentHelpTests : IDisposable
     [Fact]
     public async Task Reentrant_request_reports_where_the_lock_was_acquired_and_requested_again()
     {
-        var exception = await Should.ThrowAsync<LockHeldByFlowException>(() => ShipAsync(InvoiceAsync).WithPatience());
+        var exception = await Should.ThrowAsync<LockHeldByFlowException>(() => ShipAsync(InvoiceAsync).WithTestTimeout());
 
         exception.Message.ShouldMatch(@"^Lock 'order:42' is already held by this async flow, which would wait for itself\. " +
             @"It was acquired at RedisLocking\.InMemory\.Tests\.Development\.DevelopmentHelpTests\.ShipAsync \(.*DevelopmentHelpTests\.cs:\d+\) " +
@@ -84,7 +84,7 @@ public sealed class DevelopmentHelpTests : IDisposable
         await locks.Mutex("a").RunAsync(Wait, (_, _) => locks.Mutex("b").RunAsync(Wait, Nothing));
         await locks.Mutex("b").RunAsync(Wait, (_, _) => locks.Mutex("a").RunAsync(Wait, Nothing));
         var exception = await Should.ThrowAsync<LockHeldByFlowException>(
-            () => locks.Mutex("a").RunAsync((_, _) => locks.Mutex("a").RunAsync(Nothing)).WithPatience());
+            () => locks.Mutex("a").RunAsync((_, _) => locks.Mutex("a").RunAsync(Nothing)).WithTestTimeout());
 
         exception.Message.ShouldBe("Lock 'a' is already held by this async flow, which would wait for itself.");
         _warnings.Lines.ShouldBeEmpty();

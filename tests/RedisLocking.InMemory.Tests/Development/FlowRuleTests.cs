@@ -25,7 +25,7 @@ public sealed class FlowRuleTests : IDisposable
         var second = locks.Mutex("a").AcquireAsync(Wait).AsTask();
         await first.DisposeAsync();
 
-        await using var granted = await second.WithPatience();
+        await using var granted = await second.WithTestTimeout();
         _warnings.Lines.ShouldHaveSingleItem().ShouldMatch($"requests lock 'a' again at {Site}, .* acquired at {Site}");
     }
 

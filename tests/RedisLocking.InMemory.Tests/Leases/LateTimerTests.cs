@@ -36,7 +36,7 @@ public sealed class LateTimerTests : IDisposable
 
         Should.Throw<LockLostException>(lease.ThrowIfLost);
 
-        (await waiting.WithPatience()).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
+        (await waiting.WithTestTimeout()).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
     private sealed class WithoutTimers(TimeProvider clock) : TimeProvider

@@ -44,8 +44,8 @@ public sealed class MaxHoldTests : IDisposable
 
         // The second hold time started when the first one ended, in the middle of the step.
         Should.Throw<LockLostException>(lease.ThrowIfLost);
-        Should.Throw<LockLostException>((await next.WithPatience()).ThrowIfLost);
-        (await afterNext.WithPatience()).ThrowIfLost();
+        Should.Throw<LockLostException>((await next.WithTestTimeout()).ThrowIfLost);
+        (await afterNext.WithTestTimeout()).ThrowIfLost();
     }
 
     [Fact]

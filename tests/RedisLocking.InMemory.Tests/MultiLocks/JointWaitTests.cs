@@ -26,7 +26,7 @@ public sealed class JointWaitTests : IDisposable
         waiting.IsCompleted.ShouldBeFalse();
         _time.Advance(TimeSpan.FromSeconds(0.1));
 
-        (await Should.ThrowAsync<LockConflictException>(() => waiting.WithPatience())).Name.ShouldBe(new LockName("b"));
+        (await Should.ThrowAsync<LockConflictException>(() => waiting.WithTestTimeout())).Name.ShouldBe(new LockName("b"));
         _time.ArmedTimers.ShouldBe(0);
         await using var free = await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
     }

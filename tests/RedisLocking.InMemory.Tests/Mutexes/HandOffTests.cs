@@ -29,7 +29,7 @@ public sealed class HandOffTests : IDisposable
         await holder.DisposeAsync();
 
         (await _mutex.TryAcquireAsync()).ShouldBeNull();
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class HandOffTests : IDisposable
         waiting.IsCompleted.ShouldBeFalse();
         _time.Advance(TimeSpan.FromTicks(1));
 
-        (await waiting.WithPatience()).ShouldBeNull();
+        (await waiting.WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class HandOffTests : IDisposable
         waiting.IsCompleted.ShouldBeFalse();
         _time.Advance(TimeSpan.FromDays(0.1));
 
-        (await waiting.WithPatience()).ShouldBeNull();
+        (await waiting.WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
@@ -67,12 +67,12 @@ public sealed class HandOffTests : IDisposable
         var second = _mutex.AcquireAsync(Wait, cancellation.Token).AsTask();
         var third = _mutex.AcquireAsync(Wait).AsTask();
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => second.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => second.WithTestTimeout());
 
         await holder.DisposeAsync();
-        await (await first.WithPatience()).DisposeAsync();
+        await (await first.WithTestTimeout()).DisposeAsync();
 
-        await using var lease = await third.WithPatience();
+        await using var lease = await third.WithTestTimeout();
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class HandOffTests : IDisposable
         _time.ArmedTimers.ShouldBe(2);
 
         await holder.DisposeAsync();
-        await (await waiting.WithPatience()).DisposeAsync();
+        await (await waiting.WithTestTimeout()).DisposeAsync();
 
         _time.ArmedTimers.ShouldBe(0);
     }
@@ -122,7 +122,7 @@ public sealed class HandOffTests : IDisposable
         var waiters = Enumerable.Range(0, 10_000).Select(_ => AcquireAndReleaseAsync()).ToArray();
 
         await holder.DisposeAsync();
-        await Task.WhenAll(waiters).WithPatience();
+        await Task.WhenAll(waiters).WithTestTimeout();
 
         served.ShouldBe(10_000);
 
@@ -141,9 +141,9 @@ public sealed class HandOffTests : IDisposable
             var holder = await _mutex.AcquireAsync(TimeSpan.Zero);
             var waiting = _mutex.TryAcquireAsync(Wait).AsTask();
 
-            await Task.WhenAll(Task.Run(() => _time.Advance(Wait)), Task.Run(() => holder.DisposeAsync().AsTask())).WithPatience();
+            await Task.WhenAll(Task.Run(() => _time.Advance(Wait)), Task.Run(() => holder.DisposeAsync().AsTask())).WithTestTimeout();
 
-            if (await waiting.WithPatience() is { } lease)
+            if (await waiting.WithTestTimeout() is { } lease)
                 (await lease.ReleaseAsync()).ShouldBeTrue();
             (await (await _mutex.AcquireAsync(TimeSpan.Zero)).ReleaseAsync()).ShouldBeTrue();
         }

@@ -16,7 +16,7 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
     private const string Conventional = "{controller}/{action}/{itemId?}";
 
     // FastEndpoints stores its configuration in static fields, so only one FastEndpoints application can exist at a time.
-    private static readonly AsyncLocal<Mapping> OfFastEndpoints = new();
+    private static readonly AsyncLocal<Mapping> CurrentFastEndpointsMapping = new();
 
     private readonly ApplicationCell _application = plan.Application;
 
@@ -93,7 +93,7 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
         if (_application.HasConventionalRoutes)
             return parent.MapControllerRoute($"route{prefix}", $"{prefix}/{Conventional}");
 
-        var needsGroup = prefix.Length > 0 || (_application.ChoosesRoutes && _application.Hosting is Hosting.MinimalApi or Hosting.FastEndpoints);
+        var needsGroup = prefix.Length > 0 || (_application.UsesForRoute && _application.Hosting is Hosting.MinimalApi or Hosting.FastEndpoints);
         var group = needsGroup ? parent.MapGroup(prefix) : null;
         var target = group ?? parent;
         switch (_application.Hosting)
@@ -102,7 +102,7 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
                 MapMinimalHandlers(target);
                 return group;
             case Hosting.FastEndpoints:
-                OfFastEndpoints.Value = this;
+                CurrentFastEndpointsMapping.Value = this;
                 target.MapFastEndpoints(ConfigureFastEndpoints);
                 return group;
             case Hosting.Blazor:
@@ -150,7 +150,7 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
 
     private static void ConfigureFastEndpoints(Config config)
     {
-        config.Endpoints.Configurator = endpoint => endpoint.Options(builder => OfFastEndpoints.Value!.AttachToEndpoint(builder, endpoint.EndpointType));
+        config.Endpoints.Configurator = endpoint => endpoint.Options(builder => CurrentFastEndpointsMapping.Value!.AttachToEndpoint(builder, endpoint.EndpointType));
         if (!config.Serializer.Options.AllowTrailingCommas)
             Frameworks.Configure(config.Serializer.Options, Binding.AllJsonSettings);
     }
@@ -168,11 +168,11 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
         if (locks && _application is { Attachment: Attachment.RequireLockOnBuilder, SharesTemplate: true })
             builder!.RequireLock(plan.Endpoints[0].Lock);
 
-        var chosen = entrances.Where(entrance => entrance is Entrance.FirstRoute || _application.Attachment is Attachment.ForBothRoutes).ToList();
-        if (locks && _application.ChoosesRoutes && chosen.Count > 0)
+        var selected = entrances.Where(entrance => entrance is Entrance.FirstRoute || _application.Attachment is Attachment.ForBothRoutes).ToList();
+        if (locks && _application.UsesForRoute && selected.Count > 0)
         {
             foreach (var endpoint in plan.Endpoints)
-                builder!.ForRoute([.. chosen.Select(endpoint.WholeRoute)]).RequireLock(endpoint.Lock);
+                builder!.ForRoute([.. selected.Select(endpoint.GetFullRoute)]).RequireLock(endpoint.Lock);
         }
     }
 }

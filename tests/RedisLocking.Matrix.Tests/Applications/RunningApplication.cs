@@ -12,11 +12,11 @@ using RedisLocking.Matrix.Tests.Handlers;
 namespace RedisLocking.Matrix.Tests.Applications;
 
 /// <summary>Contains the response to a request, and the value that the handler received each time it ran.</summary>
-internal sealed partial record Answer(int Status, string? ContentType, string Body, object?[] Runs, int FilterCalls)
+internal sealed partial record RequestOutcome(int Status, string? ContentType, string Body, object?[] Runs, int FilterCalls)
 {
     public bool IsAccepted => Status is >= 200 and < 400;
 
-    public bool Matches(Answer other) =>
+    public bool Matches(RequestOutcome other) =>
         (Status, ContentType, WithoutTrace(Body), FilterCalls) == (other.Status, other.ContentType, WithoutTrace(other.Body), other.FilterCalls)
         && StructuralComparisons.StructuralEqualityComparer.Equals(Runs, other.Runs);
 
@@ -61,7 +61,7 @@ internal sealed class RunningApplication : IAsyncDisposable
 
     public CallCounts Calls { get; } = new();
 
-    public StartLog Log { get; } = new();
+    public StartupLog Log { get; } = new();
 
     public ILockProvider Locks => _app.Services.GetRequiredService<ILockProvider>();
 
@@ -73,7 +73,7 @@ internal sealed class RunningApplication : IAsyncDisposable
         _client = _app.GetTestClient();
     }
 
-    public async Task<Answer> SendAsync(WrittenRequest request)
+    public async Task<RequestOutcome> SendAsync(TestRequest request)
     {
         using var message = request.ToMessage();
         try

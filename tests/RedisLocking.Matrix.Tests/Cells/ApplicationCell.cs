@@ -87,9 +87,9 @@ internal sealed record ApplicationCell(
 
     public bool HasTwoRoutes => Routing is Routing.TwoRoutesOfOneBuilder or Routing.TwoRoutesOfTwoBuilders;
 
-    public bool ChoosesRoutes => Attachment is Attachment.ForRoute or Attachment.ForBothRoutes;
+    public bool UsesForRoute => Attachment is Attachment.ForRoute or Attachment.ForBothRoutes;
 
-    public bool ForgetsSecondRoute => Attachment is Attachment.ForRoute && HasTwoRoutes;
+    public bool OmitsSecondRoute => Attachment is Attachment.ForRoute && HasTwoRoutes;
 
     /// <summary>Whether one convention gives all endpoints the same template.</summary>
     public bool SharesTemplate =>

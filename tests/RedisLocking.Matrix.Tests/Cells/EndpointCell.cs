@@ -52,13 +52,13 @@ internal sealed record EndpointCell(
         _ => "{itemId}",
     };
 
-    public LockedAttribute Lock => RefusesNothing ? new($"v:{Placeholder}") : new($"v:{Placeholder}") { WhenValueIsMissing = WhenMissing };
+    public LockedAttribute Lock => NeverRejects ? new($"v:{Placeholder}") : new($"v:{Placeholder}") { WhenValueIsMissing = WhenMissing };
 
     /// <summary>Whether invalid requests must also receive the same response as without RedisLocking.</summary>
-    public bool RefusesNothing => Application.IsRecommended && WhenMissing is WhenValueIsMissing.Proceed;
+    public bool NeverRejects => Application.IsRecommended && WhenMissing is WhenValueIsMissing.Proceed;
 
     /// <summary>The carrier that matches the placeholder's source.</summary>
-    public Carrier OwnCarrier => Shape switch
+    public Carrier DefaultCarrier => Shape switch
     {
         Shape.RouteParameter => Carrier.Route,
         Shape.Header => Carrier.Header,
@@ -87,7 +87,7 @@ internal sealed record EndpointCell(
     public string Pattern(string prefix = "") => $"{prefix}/{Name}/Run/{RouteParameter}".TrimEnd('/');
 
     /// <summary>Gets the route that's passed to <c>ForRoute</c>.</summary>
-    public string WholeRoute(Entrance entrance) =>
+    public string GetFullRoute(Entrance entrance) =>
         Application.HasConventionalRoutes ? $"{Application.Prefix(entrance)}/{Name}/Run" : Pattern(Application.Prefix(entrance));
 
     public override string ToString() =>

@@ -39,13 +39,13 @@ internal enum Spelling { Documented, Unusual, Rare, Padded, DefaultOfType, Empty
 
 internal enum Entrance { FirstRoute, SecondRoute }
 
-/// <summary>Describes one request. <paramref name="Rival"/> is the carrier of a second, different value.</summary>
-internal sealed record RequestCell(EndpointCell Endpoint, Entrance Entrance, Carrier Carrier, Spelling Spelling, Carrier Rival)
+/// <summary>Describes one request. <paramref name="SecondCarrier"/> is the carrier of a second, different value.</summary>
+internal sealed record RequestCell(EndpointCell Endpoint, Entrance Entrance, Carrier Carrier, Spelling Spelling, Carrier SecondCarrier)
 {
     public ApplicationCell Application => Endpoint.Application;
 
     /// <summary>Whether the request has exactly one value, in the placeholder's source.</summary>
-    public bool IsPlain => Carrier == Endpoint.OwnCarrier && Rival is Carrier.None;
+    public bool IsPlain => Carrier == Endpoint.DefaultCarrier && SecondCarrier is Carrier.None;
 
     public IEnumerable<Enum> EndpointCoordinates =>
     [
@@ -55,13 +55,13 @@ internal sealed record RequestCell(EndpointCell Endpoint, Entrance Entrance, Car
 
     public IEnumerable<Enum> Coordinates => [.. EndpointCoordinates, Carrier, Spelling];
 
-    public override string ToString() => $"{Endpoint}; {Entrance}, {Carrier}, {Spelling}{(Rival is Carrier.None ? "" : $", another value in {Rival}")}";
+    public override string ToString() => $"{Endpoint}; {Entrance}, {Carrier}, {Spelling}{(SecondCarrier is Carrier.None ? "" : $", another value in {SecondCarrier}")}";
 }
 
 internal static class Carriers
 {
     /// <summary>The carriers of a second value.</summary>
-    public static readonly Carrier[] Rivals = [Carrier.None, Carrier.Route, Carrier.Query, Carrier.Form, Carrier.PrefixedForm, Carrier.Json];
+    public static readonly Carrier[] SecondCarriers = [Carrier.None, Carrier.Route, Carrier.Query, Carrier.Form, Carrier.PrefixedForm, Carrier.Json];
 
     public static bool IsQuery(this Carrier carrier) => carrier is >= Carrier.Query and <= Carrier.BracketedQuery;
 

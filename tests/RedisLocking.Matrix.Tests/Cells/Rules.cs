@@ -3,21 +3,21 @@ namespace RedisLocking.Matrix.Tests.Cells;
 /// <summary>Determines which combinations are valid. A rule describes what a framework supports, never what RedisLocking handles correctly.</summary>
 internal static class Rules
 {
-    public static bool MakesSense(ApplicationCell application) =>
+    public static bool IsValid(ApplicationCell application) =>
         CanRoute(application) && CanAttach(application) && CanBind(application) && CanFilter(application);
 
-    public static bool MakesSense(EndpointCell endpoint) =>
+    public static bool IsValid(EndpointCell endpoint) =>
         CanDeclare(endpoint) && CanDeclareList(endpoint) && CanAccept(endpoint) && CanReturn(endpoint) && IsAffectedByBinding(endpoint);
 
-    public static bool MakesSense(RequestCell request)
+    public static bool IsValid(RequestCell request)
     {
-        var (endpoint, entrance, carrier, spelling, rival) = request;
+        var (endpoint, entrance, carrier, spelling, secondCarrier) = request;
         return (entrance is Entrance.FirstRoute || request.Application.HasTwoRoutes)
             && CanCarry(endpoint, carrier)
-            && CanCarry(endpoint, rival)
+            && CanCarry(endpoint, secondCarrier)
             && CanSpell(request)
-            && (!endpoint.RequiresRouteValue || carrier is Carrier.Route || rival is Carrier.Route)
-            && (rival is Carrier.None || (spelling is not Spelling.DefaultOfType && FitTogether(carrier, rival)));
+            && (!endpoint.RequiresRouteValue || carrier is Carrier.Route || secondCarrier is Carrier.Route)
+            && (secondCarrier is Carrier.None || (spelling is not Spelling.DefaultOfType && AreCompatible(carrier, secondCarrier)));
     }
 
     private static bool CanRoute(ApplicationCell application) => application.Routing switch
@@ -105,7 +105,7 @@ internal static class Rules
         _ when request.Carrier is Carrier.None => false,
 
         // Only with these carriers is it certain that the default value came from the client.
-        Spelling.DefaultOfType => request.Carrier == request.Endpoint.OwnCarrier || request.Carrier.IsLarge() || request.Carrier is Carrier.Utf16Json,
+        Spelling.DefaultOfType => request.Carrier == request.Endpoint.DefaultCarrier || request.Carrier.IsLarge() || request.Carrier is Carrier.Utf16Json,
         Spelling.Empty => request.Carrier is not Carrier.Route,
 
         // A header can contain only ASCII, and the server trims it.
@@ -113,13 +113,13 @@ internal static class Rules
         _ => true,
     };
 
-    private static bool FitTogether(Carrier carrier, Carrier rival) =>
+    private static bool AreCompatible(Carrier carrier, Carrier secondCarrier) =>
         carrier is not Carrier.None
-        && carrier != rival
+        && carrier != secondCarrier
         && !carrier.IsTwice()
-        && !(carrier.IsJson() && (rival.IsJson() || rival.IsForm()))
-        && !(carrier.IsForm() && rival.IsJson())
-        && !(carrier is Carrier.QueryInCapitals && rival is Carrier.Query)
-        && !(carrier is Carrier.Multipart && rival is Carrier.Form)
-        && !(carrier is Carrier.PrefixedMultipart && rival is Carrier.PrefixedForm);
+        && !(carrier.IsJson() && (secondCarrier.IsJson() || secondCarrier.IsForm()))
+        && !(carrier.IsForm() && secondCarrier.IsJson())
+        && !(carrier is Carrier.QueryInCapitals && secondCarrier is Carrier.Query)
+        && !(carrier is Carrier.Multipart && secondCarrier is Carrier.Form)
+        && !(carrier is Carrier.PrefixedMultipart && secondCarrier is Carrier.PrefixedForm);
 }

@@ -19,7 +19,7 @@ internal sealed class Sampler(int seed)
            from filtering in Enum.GetValues<Filtering>()
            from container in Enum.GetValues<Container>()
            let application = new ApplicationCell(hosting, routing, attachment, pipeline, binding, filtering, container)
-           where Rules.MakesSense(application)
+           where Rules.IsValid(application)
            select application,
     ];
 
@@ -30,11 +30,11 @@ internal sealed class Sampler(int seed)
     /// <summary>Crosses hosting, binding, shape, missing value and carrier. Each application has a lock on every route.</summary>
     private IEnumerable<Plan> BindingPlans()
     {
-        var candidates = Applications.Where(one => !one.SharesTemplate && !one.ForgetsSecondRoute);
-        foreach (var application in OneOfEach(candidates, one => (one.Hosting, one.Binding, one.Attachment is Attachment.OnRequestClass)))
+        var candidates = Applications.Where(cell => !cell.SharesTemplate && !cell.OmitsSecondRoute);
+        foreach (var application in OneOfEach(candidates, cell => (cell.Hosting, cell.Binding, cell.Attachment is Attachment.OnRequestClass)))
         {
-            var all = EndpointsOf(application);
-            var endpoints = Named(OneOfEach(all, one => (one.Shape, one.WhenMissing, one.Accepts)).Union(OneOfEach(all, one => one.Kind)).Union(Texts(all)));
+            var all = GetEndpoints(application);
+            var endpoints = Named(OneOfEach(all, cell => (cell.Shape, cell.WhenMissing, cell.Accepts)).Union(OneOfEach(all, cell => cell.Kind)).Union(StringEndpoints(all)));
             yield return new(application, endpoints, [.. endpoints.SelectMany(EveryEncoding)]);
         }
     }
@@ -42,11 +42,11 @@ internal sealed class Sampler(int seed)
     /// <summary>Crosses hosting, routing, attachment and entrance, with few endpoints and plain requests.</summary>
     private IEnumerable<Plan> RoutingPlans()
     {
-        var candidates = Applications.Where(one => one.Binding is Binding.Default or Binding.AllJsonSettings);
-        foreach (var application in OneOfEach(candidates, one => (one.Hosting, one.Routing, one.Attachment)))
+        var candidates = Applications.Where(cell => cell.Binding is Binding.Default or Binding.AllJsonSettings);
+        foreach (var application in OneOfEach(candidates, cell => (cell.Hosting, cell.Routing, cell.Attachment)))
         {
-            var all = Shuffled(EndpointsOf(application));
-            var endpoints = Named(all.Where(one => !application.SharesTemplate || (one.Shape, one.WhenMissing) == (all[0].Shape, all[0].WhenMissing)).Take(2));
+            var all = Shuffled(GetEndpoints(application));
+            var endpoints = Named(all.Where(cell => !application.SharesTemplate || (cell.Shape, cell.WhenMissing) == (all[0].Shape, all[0].WhenMissing)).Take(2));
             yield return new(application, endpoints, [.. endpoints.SelectMany(PlainRequests)]);
         }
     }
@@ -54,14 +54,14 @@ internal sealed class Sampler(int seed)
     /// <summary>Crosses hosting, filtering and return value. Each application also has a list, and an enumeration in a JSON body.</summary>
     private IEnumerable<Plan> SideEffectPlans()
     {
-        var candidates = Applications.Where(one =>
-            one is { IsRecommended: true, Binding: Binding.Default, SharesTemplate: false, ForgetsSecondRoute: false }
-            && (one.Hosting is Hosting.MinimalApi || (one.HasControllers && one.Routing is Routing.TwoRoutesOfTwoBuilders)));
-        foreach (var application in OneOfEach(candidates, one => (one.Hosting, one.Filtering)))
+        var candidates = Applications.Where(cell =>
+            cell is { IsRecommended: true, Binding: Binding.Default, SharesTemplate: false, OmitsSecondRoute: false }
+            && (cell.Hosting is Hosting.MinimalApi || (cell.HasControllers && cell.Routing is Routing.TwoRoutesOfTwoBuilders)));
+        foreach (var application in OneOfEach(candidates, cell => (cell.Hosting, cell.Filtering)))
         {
-            var all = EndpointsOf(application).Where(one => one.RefusesNothing).ToArray();
-            var lists = OneOfEach(all.Where(one => one.Kind is Kind.NumberList), one => one.Shape);
-            var enumerations = OneOfEach(all.Where(one => one is { Kind: Kind.Enumeration, Shape: Shape.JsonBody }), one => one.Returns);
+            var all = GetEndpoints(application).Where(cell => cell.NeverRejects).ToArray();
+            var lists = OneOfEach(all.Where(cell => cell.Kind is Kind.NumberList), cell => cell.Shape);
+            var enumerations = OneOfEach(all.Where(cell => cell is { Kind: Kind.Enumeration, Shape: Shape.JsonBody }), cell => cell.Returns);
             var endpoints = Named(lists.Union(enumerations));
             yield return new(application, endpoints, [.. endpoints.SelectMany(endpoint => PlainRequests(endpoint).Union(RequestsBoundLate(endpoint)))]);
         }
@@ -70,28 +70,28 @@ internal sealed class Sampler(int seed)
     /// <summary>The requests whose values are known only after model binding.</summary>
     private static IEnumerable<RequestCell> RequestsBoundLate(EndpointCell endpoint) =>
         RequestsTo(endpoint, [Carrier.QueryTwice, Carrier.FormTwice, Carrier.LargeJson, Carrier.CompressedLargeJson, Carrier.Utf16Json])
-            .Where(one => one is { Entrance: Entrance.FirstRoute, Rival: Carrier.None, Spelling: Spelling.Unusual or Spelling.DefaultOfType });
+            .Where(cell => cell is { Entrance: Entrance.FirstRoute, SecondCarrier: Carrier.None, Spelling: Spelling.Unusual or Spelling.DefaultOfType });
 
     /// <summary>Selects string endpoints, because only strings can be invalid in a lock name or be changed by the custom binders.</summary>
-    private EndpointCell[] Texts(EndpointCell[] all) => OneOfEach(all.Where(one => one.Kind is Kind.Text), one => one.Shape);
+    private EndpointCell[] StringEndpoints(EndpointCell[] all) => OneOfEach(all.Where(cell => cell.Kind is Kind.Text), cell => cell.Shape);
 
     private IEnumerable<RequestCell> EveryEncoding(EndpointCell endpoint)
     {
         var all = RequestsTo(endpoint, Enum.GetValues<Carrier>()).ToArray();
-        var readable = all.Where(one => one.Spelling <= Spelling.Unusual).ToArray();
-        var fewestValues = all.Where(one => one.Rival is Carrier.None || (endpoint.RequiresRouteValue && one.Rival is Carrier.Route)).ToArray();
-        return OneOfEach(fewestValues.Where(one => one.Spelling <= Spelling.Unusual), one => one.Carrier)
-            .Union(OneOfEach(fewestValues.Where(one => one.Carrier == endpoint.OwnCarrier), one => one.Spelling))
-            .Union(OneOfEach(readable.Where(one => one.Carrier == endpoint.OwnCarrier), one => one.Rival))
-            .Union(OneOfEach(all.Where(one => one.Spelling >= Spelling.Empty && one.Rival == endpoint.OwnCarrier), one => one.Spelling))
-            .Union(PlainRequests(endpoint).Where(one => one.Spelling is Spelling.Documented))
+        var readable = all.Where(cell => cell.Spelling <= Spelling.Unusual).ToArray();
+        var fewestValues = all.Where(cell => cell.SecondCarrier is Carrier.None || (endpoint.RequiresRouteValue && cell.SecondCarrier is Carrier.Route)).ToArray();
+        return OneOfEach(fewestValues.Where(cell => cell.Spelling <= Spelling.Unusual), cell => cell.Carrier)
+            .Union(OneOfEach(fewestValues.Where(cell => cell.Carrier == endpoint.DefaultCarrier), cell => cell.Spelling))
+            .Union(OneOfEach(readable.Where(cell => cell.Carrier == endpoint.DefaultCarrier), cell => cell.SecondCarrier))
+            .Union(OneOfEach(all.Where(cell => cell.Spelling >= Spelling.Empty && cell.SecondCarrier == endpoint.DefaultCarrier), cell => cell.Spelling))
+            .Union(PlainRequests(endpoint).Where(cell => cell.Spelling is Spelling.Documented))
             .Union(Shuffled(all).Take(3));
     }
 
     private static IEnumerable<RequestCell> PlainRequests(EndpointCell endpoint) =>
-        RequestsTo(endpoint, [endpoint.OwnCarrier, Carrier.None]).Where(one => one.Rival is Carrier.None && one.Spelling <= Spelling.Unusual);
+        RequestsTo(endpoint, [endpoint.DefaultCarrier, Carrier.None]).Where(cell => cell.SecondCarrier is Carrier.None && cell.Spelling <= Spelling.Unusual);
 
-    private static EndpointCell[] EndpointsOf(ApplicationCell application) =>
+    private static EndpointCell[] GetEndpoints(ApplicationCell application) =>
     [
         .. from shape in Enum.GetValues<Shape>()
            from kind in Enum.GetValues<Kind>()
@@ -99,7 +99,7 @@ internal sealed class Sampler(int seed)
            from accepts in Enum.GetValues<Accepts>()
            from returns in Enum.GetValues<ReturnValue>()
            let endpoint = new EndpointCell(application, "", shape, kind, whenMissing, accepts, returns)
-           where Rules.MakesSense(endpoint)
+           where Rules.IsValid(endpoint)
            select endpoint,
     ];
 
@@ -107,12 +107,12 @@ internal sealed class Sampler(int seed)
         from entrance in Enum.GetValues<Entrance>()
         from carrier in carriers
         from spelling in Enum.GetValues<Spelling>()
-        from rival in Carriers.Rivals
-        let request = new RequestCell(endpoint, entrance, carrier, spelling, rival)
-        where Rules.MakesSense(request)
+        from secondCarrier in Carriers.SecondCarriers
+        let request = new RequestCell(endpoint, entrance, carrier, spelling, secondCarrier)
+        where Rules.IsValid(request)
         select request;
 
-    private static EndpointCell[] Named(IEnumerable<EndpointCell> endpoints) => [.. endpoints.Select((one, index) => one with { Name = $"Item{index:000}" })];
+    private static EndpointCell[] Named(IEnumerable<EndpointCell> endpoints) => [.. endpoints.Select((cell, index) => cell with { Name = $"Item{index:000}" })];
 
     private T[] OneOfEach<T, TKey>(IEnumerable<T> cells, Func<T, TKey> key) =>
         [.. cells.GroupBy(key).Select(group => group.ElementAt(_random.Next(group.Count())))];

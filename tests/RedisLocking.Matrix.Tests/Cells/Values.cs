@@ -23,7 +23,7 @@ internal static class Values
 
     public static string RouteConstraint(Kind kind) => Rows[kind].RouteConstraint;
 
-    public static string Rival(Kind kind) => Rows[kind].Rival;
+    public static string SecondValue(Kind kind) => Rows[kind].SecondValue;
 
     /// <summary>Gets the text that a client sends, or null if the type has no such spelling.</summary>
     public static string? Text(Kind kind, Spelling spelling) => (spelling, kind) switch
@@ -41,15 +41,15 @@ internal static class Values
     };
 
     /// <summary>The values that identify the locks of a handler's argument. A list has one for each element, and a missing value has none.</summary>
-    public static string[] InNames(object? argument, RequestCell request)
+    public static string[] GetLockValues(object? argument, RequestCell request)
     {
         if (argument is int[] list)
             return [.. list.Select(element => element.ToString(CultureInfo.InvariantCulture)).Distinct()];
-        return InName(argument, request) is { } value ? [value] : [];
+        return GetLockValue(argument, request) is { } value ? [value] : [];
     }
 
     /// <summary>Gets the value as it appears in the lock name, or null if it's missing. A default value is missing unless the client sent it.</summary>
-    private static string? InName(object? value, RequestCell request) => value switch
+    private static string? GetLockValue(object? value, RequestCell request) => value switch
     {
         null or "" => null,
         ValueType when request.Spelling is not Spelling.DefaultOfType && value.Equals(Activator.CreateInstance(value.GetType())) => null,
@@ -58,5 +58,5 @@ internal static class Values
         _ => Convert.ToString(value, CultureInfo.InvariantCulture),
     };
 
-    private sealed record Row(string TypeName, string RouteConstraint, string Documented, string Unusual, string Rare, string? Default, string Rival);
+    private sealed record Row(string TypeName, string RouteConstraint, string Documented, string Unusual, string Rare, string? Default, string SecondValue);
 }

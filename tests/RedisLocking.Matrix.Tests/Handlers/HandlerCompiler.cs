@@ -43,7 +43,7 @@ internal static class HandlerCompiler
         using var image = new MemoryStream();
         var result = Empty.AddSyntaxTrees(CSharpSyntaxTree.ParseText(text)).Emit(image);
         if (!result.Success)
-            throw new InvalidOperationException($"{result.Diagnostics.First(one => one.Severity is DiagnosticSeverity.Error)}\n{text}");
+            throw new InvalidOperationException($"{result.Diagnostics.First(diagnostic => diagnostic.Severity is DiagnosticSeverity.Error)}\n{text}");
         return Assembly.Load(image.ToArray());
     }
 }

@@ -145,6 +145,6 @@ internal sealed class HandlerSource(EndpointCell endpoint)
 
     private string Locked(Attachment place) =>
         _application.Attachment != place ? ""
-        : endpoint.RefusesNothing ? $"""[Locked("{endpoint.Lock.Templates[0]}")]"""
+        : endpoint.NeverRejects ? $"""[Locked("{endpoint.Lock.Templates[0]}")]"""
         : $"""[Locked("{endpoint.Lock.Templates[0]}", WhenValueIsMissing = WhenValueIsMissing.{endpoint.WhenMissing})]""";
 }

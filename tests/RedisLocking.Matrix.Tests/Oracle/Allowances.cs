@@ -14,30 +14,30 @@ internal static class Allowances
     /// The rejections that the released defaults require, although the application accepts the request without RedisLocking. A rule receives the
     /// request and the handler's value, which is null if it's missing.
     /// </summary>
-    private static readonly (string Name, int[] Statuses, Func<RequestCell, string?, bool> Applies)[] Refusals =
+    private static readonly (string Name, int[] Statuses, Func<RequestCell, string?, bool> Applies)[] Rejections =
     [
         ("a missing value under Reject", [400, 415], (request, value) => value is null && request.Endpoint.WhenMissing is WhenValueIsMissing.Reject),
-        ("a brace or a control character", [400], (request, _) => OldCallsRefuse(request, Spelling.WithBrace, Spelling.WithControlCharacter)),
-        ("a name that is too long", [400], (request, _) => OldCallsRefuse(request, Spelling.TooLong)),
+        ("a brace or a control character", [400], (request, _) => IsRejectedByLegacySetup(request, Spelling.WithBrace, Spelling.WithControlCharacter)),
+        ("a name that is too long", [400], (request, _) => IsRejectedByLegacySetup(request, Spelling.TooLong)),
         ("a body above MaxBodyBytes", [413],
             (request, _) => request.Carrier.IsLarge() && (!request.Application.IsRecommended || HidesArguments(request))),
         ("a value that is sent twice", [400],
             (request, value) => request.Carrier.IsTwice() && (request.Endpoint.Kind is not Kind.NumberList || value is null)),
-        ("a body that the binder cannot read either", [400, 415], (request, value) => value is null && HasOddBody(request)),
+        ("a body that the binder cannot read either", [400, 415], (request, value) => value is null && HasUnbindableBody(request)),
         ("a body that cannot be read, with inaccessible arguments", [400, 415], (request, _) => HidesArguments(request) && request.Carrier.IsJson()),
     ];
 
-    public static string? ForcedRefusal(RequestCell request, string? value, Answer answer) =>
-        answer.Runs.Length > 0 || IsNeverRefused(request) ? null
-        : Refusals.FirstOrDefault(one => one.Statuses.Contains(answer.Status) && one.Applies(request, value)).Name;
+    public static string? FindPermittedRejection(RequestCell request, string? value, RequestOutcome outcome) =>
+        outcome.Runs.Length > 0 || IsNeverRejected(request) ? null
+        : Rejections.FirstOrDefault(rule => rule.Statuses.Contains(outcome.Status) && rule.Applies(request, value)).Name;
 
     /// <summary>Determines whether the startup failure is the one that's documented for <c>ForRoute</c>.</summary>
-    public static bool MayStopStart(ApplicationCell application, Exception failure) =>
-        application.ForgetsSecondRoute && failure.Message.Contains("ForRoute", StringComparison.Ordinal);
+    public static bool AllowsStartupFailure(ApplicationCell application, Exception failure) =>
+        application.OmitsSecondRoute && failure.Message.Contains("ForRoute", StringComparison.Ordinal);
 
     /// <summary>Finds the startup log entry that reports that this handler might run without its lock.</summary>
-    public static LogLine? Notice(RequestCell request, StartLog log) =>
-        log.About(request.Endpoint).OrderByDescending(line => line.Level).FirstOrDefault(line =>
+    public static LogLine? Notice(RequestCell request, StartupLog log) =>
+        log.FindEntries(request.Endpoint).OrderByDescending(line => line.Level).FirstOrDefault(line =>
             line.Level >= LogLevel.Warning
             || (ChangesHiddenValue(request) && line.Text.Contains(request.Endpoint.Placeholder, StringComparison.OrdinalIgnoreCase)));
 
@@ -46,26 +46,26 @@ internal static class Allowances
     /// </summary>
     public static string? ReasonForNotice(RequestCell request, LogLine notice) => request switch
     {
-        { Application.ForgetsSecondRoute: true, Entrance: Entrance.SecondRoute } when notice.Level >= LogLevel.Error =>
+        { Application.OmitsSecondRoute: true, Entrance: Entrance.SecondRoute } when notice.Level >= LogLevel.Error =>
             "a second route that ForRoute does not select",
         { Application: { Binding: Binding.OwnBinder, Hosting: Hosting.MinimalApi } } => "a type that binds itself from the HttpContext",
         _ when ChangesHiddenValue(request) => "a Blazor model that changes its value",
         _ => null,
     };
 
-    private static bool OldCallsRefuse(RequestCell request, params Spelling[] refused) =>
-        !request.Application.IsRecommended && refused.Contains(request.Spelling);
+    private static bool IsRejectedByLegacySetup(RequestCell request, params Spelling[] spellings) =>
+        !request.Application.IsRecommended && spellings.Contains(request.Spelling);
 
-    private static bool IsNeverRefused(RequestCell request) =>
-        request.Endpoint.RefusesNothing && !HidesArguments(request) && request.Application is not { Binding: Binding.OwnBinder, Hosting: Hosting.MinimalApi };
+    private static bool IsNeverRejected(RequestCell request) =>
+        request.Endpoint.NeverRejects && !HidesArguments(request) && request.Application is not { Binding: Binding.OwnBinder, Hosting: Hosting.MinimalApi };
 
     // Without [ApiController], MVC calls the handler with a null model for such a body.
-    private static bool HasOddBody(RequestCell request) =>
+    private static bool HasUnbindableBody(RequestCell request) =>
         request.Endpoint.Placeholder.Contains("body:", StringComparison.Ordinal)
         && (request.Carrier is Carrier.JsonWithTrailingComma or Carrier.JsonWithComment or Carrier.Utf16Json
             || request.Endpoint.Kind is Kind.NumberList
             || request.Carrier.IsForm()
-            || request.Rival.IsForm());
+            || request.SecondCarrier.IsForm());
 
     private static bool HidesArguments(RequestCell request) => request.Application.Hosting is Hosting.Blazor;
 

@@ -9,13 +9,13 @@ namespace RedisLocking.Matrix.Tests.Oracle;
 /// <summary>Runs a plan without RedisLocking and then with it, and checks the invariants.</summary>
 internal sealed class Comparison(Plan plan, Report report)
 {
-    private readonly List<(RequestCell Cell, WrittenRequest Request, Answer Alone)> _exchanges = [];
+    private readonly List<(RequestCell Cell, TestRequest Request, RequestOutcome Alone)> _exchanges = [];
     private JsonNode? _document;
 
     public async Task RunAsync()
     {
         var handlers = HandlerCompiler.Compile(plan.Endpoints);
-        var callsAlone = await RunAloneAsync(handlers);
+        var baselineCalls = await RunBaselineAsync(handlers);
 
         await using var locked = new RunningApplication(plan, handlers, locks: true);
         if (!await TryStartAsync(locked))
@@ -23,11 +23,11 @@ internal sealed class Comparison(Plan plan, Report report)
 
         foreach (var (cell, request, alone) in _exchanges)
         {
-            var values = alone.Runs is [var only] ? Values.InNames(only, cell) : [];
+            var values = alone.Runs is [var only] ? Values.GetLockValues(only, cell) : [];
             var free = await locked.SendAsync(request);
             report.CountRequest();
-            if ((alone.IsAccepted || cell.Endpoint.RefusesNothing) && !free.Matches(alone))
-                JudgeOtherAnswer(cell, values.FirstOrDefault(), free, $"{request}\nalone: {alone}\nlocked: {free}");
+            if ((alone.IsAccepted || cell.Endpoint.NeverRejects) && !free.Matches(alone))
+                CheckChangedResponse(cell, values.FirstOrDefault(), free, $"{request}\nalone: {alone}\nlocked: {free}");
 
             // A name of this length is valid only with AddRedisLocks.
             foreach (var value in values.Where(value => value.Length < 1000 || plan.Application.IsRecommended))
@@ -40,25 +40,25 @@ internal sealed class Comparison(Plan plan, Report report)
                 report.Fail(Fault.OpenApiLosesEntry, plan.Application, loss);
         }
 
-        foreach (var difference in locked.Calls.FindDifferences(callsAlone))
+        foreach (var difference in locked.Calls.FindDifferences(baselineCalls))
             report.Fail(Fault.CallCountChanges, plan.Application, difference);
         foreach (var change in locked.RegistrationChanges)
             report.Fail(Fault.RegistrationChanges, plan.Application, change);
     }
 
-    private async Task<CallCounts> RunAloneAsync(Assembly handlers)
+    private async Task<CallCounts> RunBaselineAsync(Assembly handlers)
     {
         await using var application = new RunningApplication(plan, handlers, locks: false);
         await application.StartAsync();
         foreach (var cell in plan.Requests)
         {
-            var request = new WrittenRequest(cell);
-            var answer = await application.SendAsync(request);
-            report.CountCell(cell, hasRun: answer.Runs.Length > 0);
-            if (answer.IsAccepted || answer.Runs.Length > 0 || cell.Endpoint.RefusesNothing)
-                _exchanges.Add((cell, request, answer));
-            if (IsPlainest(cell) && (answer.Runs is not [var value] || Values.InNames(value, cell) is []))
-                report.Fail(Fault.MatrixDoesNotReachHandler, cell, $"{request}\nalone: {answer}");
+            var request = new TestRequest(cell);
+            var outcome = await application.SendAsync(request);
+            report.CountCell(cell, hasRun: outcome.Runs.Length > 0);
+            if (outcome.IsAccepted || outcome.Runs.Length > 0 || cell.Endpoint.NeverRejects)
+                _exchanges.Add((cell, request, outcome));
+            if (MustReachHandler(cell) && (outcome.Runs is not [var value] || Values.GetLockValues(value, cell) is []))
+                report.Fail(Fault.MatrixDoesNotReachHandler, cell, $"{request}\nalone: {outcome}");
         }
 
         if (plan.Application.HasOpenApi)
@@ -75,7 +75,7 @@ internal sealed class Comparison(Plan plan, Report report)
         }
         catch (Exception failure)
         {
-            if (Allowances.MayStopStart(plan.Application, failure))
+            if (Allowances.AllowsStartupFailure(plan.Application, failure))
                 report.Allow("startup fails: a second route that ForRoute does not select");
             else
                 report.Fail(Fault.StartFails, plan.Application, failure.Message);
@@ -83,15 +83,15 @@ internal sealed class Comparison(Plan plan, Report report)
         }
     }
 
-    private void JudgeOtherAnswer(RequestCell cell, string? value, Answer free, string details)
+    private void CheckChangedResponse(RequestCell cell, string? value, RequestOutcome free, string details)
     {
-        if (Allowances.ForcedRefusal(cell, value, free) is { } reason)
+        if (Allowances.FindPermittedRejection(cell, value, free) is { } reason)
             report.Allow($"rejected: {reason}");
         else
             report.Fail(Fault.AnswerChanges, cell, details);
     }
 
-    private async Task ContendAsync(RunningApplication locked, RequestCell cell, WrittenRequest request, string value, Answer free)
+    private async Task ContendAsync(RunningApplication locked, RequestCell cell, TestRequest request, string value, RequestOutcome free)
     {
         var name = value.Length < 1000 ? LockName.Format($"v:{value}") : LockTemplate.Parse("v:{value}").FormatAnyValue(value);
         await using var lease = await locked.Locks.Mutex(name).TryAcquireAsync();
@@ -105,14 +105,14 @@ internal sealed class Comparison(Plan plan, Report report)
         report.CountRequest();
         var details = $"{request}\nwhile {name} is free: {free}\nwhile it is held: {held}";
         if (held.Runs.Length > 0)
-            JudgeUnlockedRun(cell, locked.Log, details);
+            CheckUnlockedRun(cell, locked.Log, details);
         else if (held.Status == 409)
             report.CountConflict(cell);
         else if (free.IsAccepted)
             report.Fail(Fault.ConflictIsNot409, cell, details);
     }
 
-    private void JudgeUnlockedRun(RequestCell cell, StartLog log, string details)
+    private void CheckUnlockedRun(RequestCell cell, StartupLog log, string details)
     {
         if (Allowances.Notice(cell, log) is not { } notice)
             report.Fail(Fault.RunsUnlockedSilently, cell, details);
@@ -123,6 +123,6 @@ internal sealed class Comparison(Plan plan, Report report)
     }
 
     /// <summary>Determines whether every framework must pass the value to its handler. By default, JSON represents an enum only as a number.</summary>
-    private static bool IsPlainest(RequestCell cell) =>
+    private static bool MustReachHandler(RequestCell cell) =>
         cell.IsPlain && cell.Spelling == (cell is { Carrier: Carrier.Json, Endpoint.Kind: Kind.Enumeration } ? Spelling.Unusual : Spelling.Documented);
 }

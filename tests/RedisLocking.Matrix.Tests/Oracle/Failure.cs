@@ -36,14 +36,14 @@ internal sealed record Failure(Fault Fault, ApplicationCell Application, Request
             orderby failure.Details.Length, failure.Details, $"{failure.Request}"
             group failure by (failure.Fault, failure.Application, failure.Request?.Endpoint, failure.Request?.Entrance) into route
             from failure in route
-            group failure by (failure.Fault, Cause: failure.LikelyCause(route.Select(one => one.Request!))) into kind
+            group failure by (failure.Fault, Cause: failure.LikelyCause(route.Select(item => item.Request!))) into kind
             orderby kind.Key.Fault, kind.Count() descending, kind.Key.Cause
-            select (kind.Key, Hostings: kind.GroupBy(one => one.Application.Hosting).OrderBy(one => one.Key).ToList());
+            select (kind.Key, Hostings: kind.GroupBy(item => item.Application.Hosting).OrderBy(item => item.Key).ToList());
 
         var text = new StringBuilder();
         foreach (var (kind, hostings) in kinds)
         {
-            text.AppendLine($"== {kind.Fault}, {kind.Cause}: {string.Join(", ", hostings.Select(one => $"{one.Count()} {one.Key}"))}");
+            text.AppendLine($"== {kind.Fault}, {kind.Cause}: {string.Join(", ", hostings.Select(item => $"{item.Count()} {item.Key}"))}");
             foreach (var hosting in hostings)
                 text.AppendLine($"  {hosting.Key}, with {SharedCoordinates(hosting)}").Append(hosting.First().Example());
         }
@@ -55,9 +55,9 @@ internal sealed record Failure(Fault Fault, ApplicationCell Application, Request
     private string LikelyCause(IEnumerable<RequestCell> failed) => Request switch
     {
         null => "the application",
-        _ when failed.Any(one => one is { IsPlain: true, Spelling: Spelling.Documented }) => $"even the plain request, {Application.Attachment}",
-        _ when failed.Any(one => one.IsPlain) && Fault is not Fault.AnswerChanges => "another spelling",
-        { Rival: not Carrier.None } when !failed.Any(one => one.Carrier == Request.Carrier && one.Rival is Carrier.None) => "two values",
+        _ when failed.Any(item => item is { IsPlain: true, Spelling: Spelling.Documented }) => $"even the plain request, {Application.Attachment}",
+        _ when failed.Any(item => item.IsPlain) && Fault is not Fault.AnswerChanges => "another spelling",
+        { SecondCarrier: not Carrier.None } when !failed.Any(item => item.Carrier == Request.Carrier && item.SecondCarrier is Carrier.None) => "two values",
         _ => $"a value in {Request.Carrier}",
     };
 
@@ -67,7 +67,7 @@ internal sealed record Failure(Fault Fault, ApplicationCell Application, Request
 
     /// <summary>Lists the dimensions in which the failures have at most three values, because these point to the cause.</summary>
     private static string SharedCoordinates(IEnumerable<Failure> failures) => string.Join("; ",
-        from coordinate in failures.SelectMany(one => one.Coordinates).Distinct()
+        from coordinate in failures.SelectMany(item => item.Coordinates).Distinct()
         where coordinate is not Hosting
         group coordinate by coordinate.GetType() into dimension
         where dimension.Count() <= 3 && dimension.Count() < Enum.GetValues(dimension.Key).Length

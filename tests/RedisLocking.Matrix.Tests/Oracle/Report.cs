@@ -22,7 +22,7 @@ internal sealed class Report
 
     public string Summary => string.Join('\n', [
         $"{_cells} cells, {_requests} requests, {_conflicts} conflicts, {_failures.Count} failures",
-        .. _allowed.OrderBy(one => one.Key, StringComparer.Ordinal).Select(one => $"{one.Value,6} allowed, {one.Key}")]);
+        .. _allowed.OrderBy(entry => entry.Key, StringComparer.Ordinal).Select(entry => $"{entry.Value,6} allowed, {entry.Key}")]);
 
     public void CountRequest() => Interlocked.Increment(ref _requests);
 

@@ -17,7 +17,7 @@ public sealed class GeneratedSetupTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public async Task AddRedisLocks_runs_the_same_steps_and_reports_exactly_those_outside_the_lock(int seed)
+    public async Task AddRedisLocks_preserves_the_pipeline_steps_and_reports_each_step_outside_the_lock(int seed)
     {
         var setup = ContainerSetup.Generate(seed);
         using var log = new RecordedLog(LogLevel.Warning);

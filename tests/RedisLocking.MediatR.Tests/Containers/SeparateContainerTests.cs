@@ -20,7 +20,7 @@ public sealed class SeparateContainerTests : IDisposable
     public void Dispose() => _log.Dispose();
 
     [Fact]
-    public async Task Startup_warns_of_locked_requests_whose_handler_class_is_not_registered()
+    public async Task Startup_warns_about_locked_requests_whose_handler_class_is_not_registered()
     {
         using var host = await StartHostAsync();
 
@@ -32,7 +32,7 @@ public sealed class SeparateContainerTests : IDisposable
     }
 
     [Fact]
-    public async Task Startup_does_not_warn_of_locked_requests_whose_handler_is_registered()
+    public async Task Startup_does_not_warn_about_locked_requests_whose_handler_is_registered()
     {
         using var host = await StartHostAsync(services => ContainerSetup.AddHandlers(services.AddSingleton(_trace)));
 
@@ -87,7 +87,7 @@ public sealed class SeparateContainerTests : IDisposable
     private async Task ShouldLockAsync(Mediator mediator, IHost host)
     {
         var locks = host.Services.GetRequiredService<ILockProvider>();
-        await using var held = await OutsideOfTheFlow.RunAsync(() => locks.Mutex("order:2").AcquireAsync(TimeSpan.Zero).AsTask());
+        await using var held = await SeparateAsyncFlow.RunAsync(() => locks.Mutex("order:2").AcquireAsync(TimeSpan.Zero).AsTask());
 
         await mediator.Send(new OrderRequest(1));
         await Should.ThrowAsync<LockConflictException>(() => mediator.Send(new OrderRequest(2)));

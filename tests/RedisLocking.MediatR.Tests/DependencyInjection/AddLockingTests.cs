@@ -12,7 +12,7 @@ public sealed class AddLockingTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     [Fact]
-    public async Task A_good_application_starts()
+    public async Task Startup_succeeds_when_lock_settings_are_valid()
     {
         _app.Handle<Pay, string>(_ => "paid").Stream<Report, int>((_, _) => AsyncEnumerable.Empty<int>());
 
@@ -20,31 +20,31 @@ public sealed class AddLockingTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_request_whose_lock_cannot_be_meant_stops_the_start_by_its_name()
+    public async Task Startup_fails_with_the_request_name_when_a_placeholder_is_invalid()
     {
         _app.Handle<PayWrongly, string>(_ => "paid");
 
-        var refused = await Should.ThrowAsync<InvalidOperationException>(StartAsync);
+        var exception = await Should.ThrowAsync<InvalidOperationException>(StartAsync);
 
-        refused.Message.ShouldBe($"The lock of request {typeof(PayWrongly).FullName}: {{OrderId}} refers to 'OrderId'; PayWrongly has the properties Id.");
+        exception.Message.ShouldBe($"The lock of request {typeof(PayWrongly).FullName}: {{OrderId}} refers to 'OrderId'; PayWrongly has the properties Id.");
     }
 
     [Fact]
-    public async Task All_mistakes_are_named_at_once()
+    public async Task Startup_reports_all_invalid_requests_in_one_exception()
     {
         _app.Handle<PayWrongly, string>(_ => "paid").Stream<ReportWrongly, int>((_, _) => AsyncEnumerable.Empty<int>());
         _app.Services.AddTransient<IRequestHandler<CloseWrongly>, CloseWronglyHandler>();
 
-        var refused = await Should.ThrowAsync<InvalidOperationException>(StartAsync);
+        var exception = await Should.ThrowAsync<InvalidOperationException>(StartAsync);
 
-        refused.Message.ShouldContain(nameof(PayWrongly));
-        refused.Message.ShouldContain(nameof(ReportWrongly));
-        refused.Message.ShouldContain(nameof(CloseWrongly));
-        refused.InnerException.ShouldBeOfType<AggregateException>().InnerExceptions.Count.ShouldBe(3);
+        exception.Message.ShouldContain(nameof(PayWrongly));
+        exception.Message.ShouldContain(nameof(ReportWrongly));
+        exception.Message.ShouldContain(nameof(CloseWrongly));
+        exception.InnerException.ShouldBeOfType<AggregateException>().InnerExceptions.Count.ShouldBe(3);
     }
 
     [Fact]
-    public async Task A_policy_that_is_not_named_stops_the_start_and_one_that_is_does_not()
+    public async Task Startup_fails_only_when_the_referenced_lock_policy_is_not_defined()
     {
         _app.Handle<PayPatiently, string>(_ => "paid");
         (await Should.ThrowAsync<InvalidOperationException>(StartAsync)).Message.ShouldContain("There is no lock policy 'patient'. Register it with ");
@@ -55,7 +55,7 @@ public sealed class AddLockingTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lock_on_a_notification_stops_the_start_because_nothing_would_take_it()
+    public async Task Startup_fails_when_a_notification_is_locked()
     {
         _app.Services.AddTransient<INotificationHandler<Paid>, PaidHandler>();
 
@@ -64,7 +64,7 @@ public sealed class AddLockingTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lock_on_a_handler_stops_the_start_because_nothing_reads_it()
+    public async Task Startup_fails_when_a_handler_class_is_locked()
     {
         _app.Services.AddTransient<IRequestHandler<Plain>, LockedHandler>();
 
@@ -73,7 +73,7 @@ public sealed class AddLockingTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Without_a_host_a_mistake_is_found_at_the_first_send()
+    public async Task Invalid_lock_settings_throw_on_every_send_without_a_host()
     {
         _app.Handle<PayWrongly, string>(_ => "paid");
 
@@ -82,7 +82,7 @@ public sealed class AddLockingTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Adding_it_twice_takes_each_lock_once()
+    public async Task Calling_AddLocking_twice_acquires_each_lock_once()
     {
         _app.Services.AddMediatR(configuration => configuration.RegisterServicesFromAssemblyContaining<Pay>().AddLocking().AddLocking().TypeEvaluator = _ => false);
         _app.Handle<Pay, string>(_ => "paid");
@@ -93,7 +93,7 @@ public sealed class AddLockingTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_host_without_options_or_clock_or_logs_has_the_defaults()
+    public async Task AddLocking_works_without_options_a_time_provider_or_logging()
     {
         var services = new ServiceCollection();
         await using var locks = new InMemoryLockProvider();

@@ -16,20 +16,20 @@ public sealed class AddMediatRLockingTests
 
     [Theory]
     [MemberData(nameof(Orders))]
-    public async Task In_any_order_each_step_runs_once_under_the_lock_and_in_the_scope_of_the_sender(string order) =>
-        (await SendAsync(order, ownPlace: false)).ShouldBe(["before order:1", "behavior order:1", "handler order:1", "after order:1"]);
+    public async Task Each_step_runs_once_under_the_lock_in_the_sender_scope_for_any_registration_order(string order) =>
+        (await SendAsync(order, usesAddLocking: false)).ShouldBe(["before order:1", "behavior order:1", "handler order:1", "after order:1"]);
 
     [Theory]
     [MemberData(nameof(Orders))]
-    public async Task In_any_order_a_place_that_AddLocking_has_chosen_applies(string order) =>
-        (await SendAsync(order, ownPlace: true)).ShouldBe(["before ", "behavior ", "handler order:1", "after "]);
+    public async Task Position_chosen_by_AddLocking_applies_for_any_registration_order(string order) =>
+        (await SendAsync(order, usesAddLocking: true)).ShouldBe(["before ", "behavior ", "handler order:1", "after "]);
 
     [Fact]
-    public async Task Without_a_provider_the_request_fails_with_the_line_to_add() =>
-        (await Should.ThrowAsync<InvalidOperationException>(() => SendAsync("mediatr locking", ownPlace: false))).Message.ShouldContain("AddRedisLocks");
+    public async Task Locked_request_fails_with_setup_instructions_when_no_provider_is_registered() =>
+        (await Should.ThrowAsync<InvalidOperationException>(() => SendAsync("mediatr locking", usesAddLocking: false))).Message.ShouldContain("AddRedisLocks");
 
     [Fact]
-    public void A_provider_leaves_room_for_a_behavior_that_is_added_only_if_there_is_none()
+    public void Registering_a_provider_does_not_block_TryAdd_of_a_behavior()
     {
         var services = new ServiceCollection().AddInMemoryLocking();
 
@@ -39,7 +39,7 @@ public sealed class AddMediatRLockingTests
     }
 
     [Fact]
-    public async Task An_exception_handler_of_the_application_gets_the_conflict()
+    public async Task Application_exception_handler_receives_the_lock_conflict()
     {
         var services = new ServiceCollection().AddInMemoryLocking().AddMediatRLocking().AddSingleton(new List<string>()).AddTransient<IRequestHandler<Pay>, Steps>();
         services.AddTransient<IRequestExceptionHandler<Pay, Unit, LockConflictException>, Steps>().AddMediatR(configuration =>
@@ -55,7 +55,7 @@ public sealed class AddMediatRLockingTests
         provider.GetRequiredService<List<string>>().ShouldBe(["conflict "]);
     }
 
-    private static async Task<List<string>> SendAsync(string order, bool ownPlace)
+    private static async Task<List<string>> SendAsync(string order, bool usesAddLocking)
     {
         var services = order.Split(' ').Aggregate(new ServiceCollection().AddScoped(_ => new List<string>()), (services, call) => call switch
         {
@@ -72,7 +72,7 @@ public sealed class AddMediatRLockingTests
         {
             configuration.TypeEvaluator = _ => false;
             configuration.RegisterServicesFromAssemblyContaining<Pay>().AddRequestPreProcessor<Steps>().AddBehavior<Steps>().AddRequestPostProcessor<Steps>();
-            if (ownPlace)
+            if (usesAddLocking)
                 configuration.AddLocking();
         }
     }
@@ -83,25 +83,25 @@ public sealed class AddMediatRLockingTests
     private sealed class Steps(List<string> seen, ILockLeaseAccessor held)
         : IRequestPreProcessor<Pay>, IPipelineBehavior<Pay, Unit>, IRequestHandler<Pay>, IRequestPostProcessor<Pay, Unit>, IRequestExceptionHandler<Pay, Unit, LockConflictException>
     {
-        public Task Process(Pay request, CancellationToken cancellationToken) => SeeAsync("before");
+        public Task Process(Pay request, CancellationToken cancellationToken) => RecordAsync("before");
 
         public async Task<Unit> Handle(Pay request, RequestHandlerDelegate<Unit> next, CancellationToken cancellationToken)
         {
-            await SeeAsync("behavior");
+            await RecordAsync("behavior");
             return await next(cancellationToken);
         }
 
-        public Task Handle(Pay request, CancellationToken cancellationToken) => SeeAsync("handler");
+        public Task Handle(Pay request, CancellationToken cancellationToken) => RecordAsync("handler");
 
-        public Task Process(Pay request, Unit response, CancellationToken cancellationToken) => SeeAsync("after");
+        public Task Process(Pay request, Unit response, CancellationToken cancellationToken) => RecordAsync("after");
 
         public Task Handle(Pay request, LockConflictException exception, RequestExceptionHandlerState<Unit> state, CancellationToken cancellationToken)
         {
             state.SetHandled(Unit.Value);
-            return SeeAsync("conflict");
+            return RecordAsync("conflict");
         }
 
-        private Task SeeAsync(string step)
+        private Task RecordAsync(string step)
         {
             seen.Add($"{step} {held.Lease?.Name}");
             return Task.CompletedTask;

@@ -13,10 +13,10 @@ public sealed class ConflictFactoryTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     [Fact]
-    public async Task A_conflict_is_the_response_that_the_registered_factory_makes()
+    public async Task Last_registered_conflict_factory_creates_the_response()
     {
-        _app.Services.AddSingleton<ILockConflictFactory<Result<int>>>(new Named("first"))
-            .AddSingleton<ILockConflictFactory<Result<int>>>(new Named("last"));
+        _app.Services.AddSingleton<ILockConflictFactory<Result<int>>>(new NamedConflictFactory("first"))
+            .AddSingleton<ILockConflictFactory<Result<int>>>(new NamedConflictFactory("last"));
         await using var held = await _app.Locks.Mutex("order:1").TryAcquireAsync();
 
         (await _app.Sender.Send(new Pay(1))).ShouldBe(new Result<int>(0, "last: order:1 00:00:01"));
@@ -24,9 +24,9 @@ public sealed class ConflictFactoryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_open_factory_serves_the_responses_that_its_constraints_allow()
+    public async Task Open_generic_conflict_factory_applies_to_responses_that_satisfy_its_constraints()
     {
-        _app.Services.AddSingleton(typeof(ILockConflictFactory<>), typeof(OfAnyResult<>));
+        _app.Services.AddSingleton(typeof(ILockConflictFactory<>), typeof(GenericConflictFactory<>));
         await using var held = await _app.Locks.Mutex("order:1").TryAcquireAsync();
 
         (await _app.Sender.Send(new Pay(1))).ShouldBe(new Result<int>(0, "busy"));
@@ -49,12 +49,12 @@ public sealed class ConflictFactoryTests : IAsyncDisposable
         public static Result<T> Failed(string error) => new(default, error);
     }
 
-    private sealed class Named(string name) : ILockConflictFactory<Result<int>>
+    private sealed class NamedConflictFactory(string name) : ILockConflictFactory<Result<int>>
     {
         public Result<int> CreateResponse(LockConflictException conflict) => Result<int>.Failed($"{name}: {conflict.Name} {conflict.RetryAfter}");
     }
 
-    private sealed class OfAnyResult<TResponse> : ILockConflictFactory<TResponse>
+    private sealed class GenericConflictFactory<TResponse> : ILockConflictFactory<TResponse>
         where TResponse : IResult<TResponse>
     {
         public TResponse CreateResponse(LockConflictException conflict) => TResponse.Failed("busy");

@@ -7,7 +7,7 @@ namespace RedisLocking.MediatR.Tests.Pipeline;
 public sealed class DeadlockTests
 {
     [Fact]
-    public async Task A_nested_request_that_completes_a_cycle_is_told_the_cycle()
+    public async Task Nested_request_that_causes_a_deadlock_throws_with_the_cycle()
     {
         await using var app = new TestApp();
         var other = default(HoldingFlow<ILockLease>)!;
@@ -21,10 +21,10 @@ public sealed class DeadlockTests
         });
         other = await HoldingFlow.StartAsync(() => app.Locks.Mutex("account:2").AcquireAsync(TimeSpan.Zero));
 
-        var victim = await Should.ThrowAsync<LockDeadlockException>(app.Sender.Send(new Debit()).WithPatience());
+        var victim = await Should.ThrowAsync<LockDeadlockException>(app.Sender.Send(new Debit()).WithTestTimeout());
 
         victim.Cycle.Select(wait => wait.Name.Value).ShouldBe(["account:2", "account:1"]);
-        await using var granted = await older.WithPatience();
+        await using var granted = await older.WithTestTimeout();
     }
 
     [Locked("account:1")]

@@ -10,9 +10,9 @@ public sealed class HandlerTokenTests
     private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);
 
     [Theory]
-    [InlineData(typeof(DropsTheToken<,>))]
-    [InlineData(typeof(HasATokenOfItsOwn<,>))]
-    public async Task The_handlers_token_is_cancelled_when_the_lease_is_lost(Type behavior)
+    [InlineData(typeof(TokenDroppingBehavior<,>))]
+    [InlineData(typeof(TokenReplacingBehavior<,>))]
+    public async Task Handler_is_canceled_on_lease_loss_even_if_a_behavior_replaces_the_cancellation_token(Type behavior)
     {
         await using var app = Create(behavior);
         app.Handle<Pay, string>(async (_, ct) =>
@@ -26,9 +26,9 @@ public sealed class HandlerTokenTests
     }
 
     [Theory]
-    [InlineData(typeof(DropsTheToken<,>))]
-    [InlineData(typeof(HasATokenOfItsOwn<,>))]
-    public async Task The_senders_token_still_cancels_the_handler(Type behavior)
+    [InlineData(typeof(TokenDroppingBehavior<,>))]
+    [InlineData(typeof(TokenReplacingBehavior<,>))]
+    public async Task Sender_can_cancel_the_handler_even_if_a_behavior_replaces_the_cancellation_token(Type behavior)
     {
         await using var app = Create(behavior);
         using var sender = new CancellationTokenSource();
@@ -43,9 +43,9 @@ public sealed class HandlerTokenTests
     }
 
     [Fact]
-    public async Task A_request_without_a_lock_that_the_handler_sends_keeps_the_token_that_it_was_sent_with()
+    public async Task Unlocked_nested_request_is_not_canceled_by_the_loss_of_the_outer_lease()
     {
-        await using var app = Create(typeof(DropsTheToken<,>));
+        await using var app = Create(typeof(TokenDroppingBehavior<,>));
         app.Handle<Undo, bool>((_, ct) => Task.FromResult(ct.IsCancellationRequested));
         app.Handle<Pay, string>(async (_, ct) =>
         {
@@ -69,13 +69,13 @@ public sealed class HandlerTokenTests
 
     private sealed record Undo : IRequest<bool>;
 
-    private sealed class DropsTheToken<TRequest, TResponse> : IPipelineBehavior<TRequest, TResponse>
+    private sealed class TokenDroppingBehavior<TRequest, TResponse> : IPipelineBehavior<TRequest, TResponse>
         where TRequest : notnull
     {
         public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) => next();
     }
 
-    private sealed class HasATokenOfItsOwn<TRequest, TResponse> : IPipelineBehavior<TRequest, TResponse>
+    private sealed class TokenReplacingBehavior<TRequest, TResponse> : IPipelineBehavior<TRequest, TResponse>
         where TRequest : notnull
     {
         public async Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)

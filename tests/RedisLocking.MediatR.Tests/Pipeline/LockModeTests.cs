@@ -20,7 +20,7 @@ public sealed class LockModeTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     [Fact]
-    public async Task Readers_are_handled_beside_each_other_and_a_writer_alone()
+    public async Task Read_requests_run_concurrently_and_write_requests_run_exclusively()
     {
         await using (await _app.Locks.ReadLock("catalog:1").AcquireAsync(TimeSpan.Zero))
         {
@@ -34,7 +34,7 @@ public sealed class LockModeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task As_many_are_handled_at_a_time_as_there_are_permits()
+    public async Task Concurrent_requests_are_limited_to_the_number_of_permits()
     {
         await using var first = await _app.Locks.Semaphore("smtp:1", 2).AcquireAsync(TimeSpan.Zero);
         (await _app.Sender.Send(new Mail(1))).ShouldBe("sent");
@@ -44,7 +44,7 @@ public sealed class LockModeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_reader_that_shares_runs_under_a_reader_and_under_a_writer()
+    public async Task ShareHeld_request_runs_under_a_compatible_read_or_write_lease()
     {
         (await _app.Sender.Send(new Browse(1, new ShowShared(1)))).ShouldBe("shown");
         (await _app.Sender.Send(new Change(1, new ShowShared(1)))).ShouldBe("shown");
@@ -52,20 +52,20 @@ public sealed class LockModeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_writer_that_shares_does_not_run_under_a_reader()
+    public async Task ShareHeld_write_request_throws_under_a_read_lease()
     {
-        var refused = await Should.ThrowAsync<LockHeldByFlowException>(_app.Sender.Send(new Browse(1, new ChangeShared(1))));
+        var exception = await Should.ThrowAsync<LockHeldByFlowException>(_app.Sender.Send(new Browse(1, new ChangeShared(1))));
 
-        refused.Name.ShouldBe(new LockName("catalog:1"));
-        refused.Message.ShouldContain($"Request {typeof(ChangeShared).FullName} cannot share that lease, because it needs the write lock");
+        exception.Name.ShouldBe(new LockName("catalog:1"));
+        exception.Message.ShouldContain($"Request {typeof(ChangeShared).FullName} cannot share that lease, because it needs the write lock");
     }
 
     [Fact]
-    public async Task A_reader_inside_of_a_reader_has_to_share() =>
+    public async Task Nested_read_request_throws_without_ShareHeld() =>
         await Should.ThrowAsync<LockHeldByFlowException>(_app.Sender.Send(new Browse(1, new Show(1))));
 
     [Fact]
-    public async Task A_second_permit_of_one_flow_is_taken() => (await _app.Sender.Send(new MailTwice(1))).ShouldBe("sent");
+    public async Task Nested_request_acquires_a_second_permit() => (await _app.Sender.Send(new MailTwice(1))).ShouldBe("sent");
 
     [Locked("catalog:{Id}", Mode = LockMode.Read)]
     private sealed record Show(int Id) : IRequest<string>;

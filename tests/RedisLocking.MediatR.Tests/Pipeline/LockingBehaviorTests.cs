@@ -39,7 +39,7 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_handler_that_throws_gives_the_lock_back()
+    public async Task Lock_is_released_when_the_handler_throws()
     {
         _app.Handle<Pay, ILockLease?>((_, _) => throw new InvalidDataException("no"));
 
@@ -49,7 +49,7 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lock_that_somebody_else_holds_is_a_conflict_and_the_handler_does_not_run()
+    public async Task Request_throws_a_conflict_without_running_when_the_lock_is_held()
     {
         _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { RetryAfter = TimeSpan.FromSeconds(3) });
         _app.Handle<Pay, ILockLease?>((_, _) => throw new InvalidDataException("It ran."));
@@ -62,7 +62,7 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Of_two_sends_at_once_one_is_handled()
+    public async Task Each_concurrent_request_either_runs_or_throws_a_conflict()
     {
         var handled = 0;
         _app.Handle<Pay, ILockLease?>(async (_, _) =>
@@ -71,7 +71,7 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
             await Task.Yield();
             return null;
         });
-        var answers = await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => Task.Run(async () =>
+        var results = await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => Task.Run(async () =>
         {
             try
             {
@@ -84,13 +84,13 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
             }
         })));
 
-        answers.Count(answer => answer).ShouldBe(handled);
+        results.Count(succeeded => succeeded).ShouldBe(handled);
         handled.ShouldBeGreaterThan(0);
         await _app.ShouldBeFreeAsync("order:42");
     }
 
     [Fact]
-    public async Task A_named_policy_says_how_long_to_wait()
+    public async Task Named_policy_specifies_how_long_a_request_waits()
     {
         _app.Services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy { Wait = TimeSpan.FromSeconds(10) }));
         _app.Handle<PayPatiently, string>(_ => "paid");
@@ -105,7 +105,7 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_wait_that_its_caller_gives_up_leaves_nothing_behind()
+    public async Task Canceled_request_does_not_acquire_the_lock_later()
     {
         _app.Services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy { Wait = Timeout.InfiniteTimeSpan }));
         _app.Handle<PayPatiently, string>(_ => "paid");
@@ -121,7 +121,7 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Several_locks_are_held_together_and_each_has_its_own_lease()
+    public async Task Multiple_locks_are_held_together_with_separate_leases()
     {
         _app.Handle<Transfer, string>(async (_, _) =>
         {
@@ -136,7 +136,7 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_transfer_to_the_same_account_takes_its_lock_once()
+    public async Task Templates_that_produce_the_same_name_acquire_one_lock()
     {
         _app.Handle<Transfer, string>(_ => _app.Accessor.Lease!.Name.Value);
 
@@ -144,15 +144,15 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_request_may_say_its_lock_itself()
+    public async Task ILockedRequest_supplies_the_lock_name()
     {
-        _app.Handle<Said, string>(_ => _app.Accessor.Lease!.Name.Value);
+        _app.Handle<NamedLockRequest, string>(_ => _app.Accessor.Lease!.Name.Value);
 
-        (await _app.Sender.Send(new Said("any:thing"))).ShouldBe("any:thing");
+        (await _app.Sender.Send(new NamedLockRequest("any:thing"))).ShouldBe("any:thing");
     }
 
     [Fact]
-    public async Task A_request_that_says_no_lock_passes_through()
+    public async Task Request_without_a_lock_passes_through()
     {
         _app.Handle<Plain, ILockLease?>((_, _) => Task.FromResult(_app.Accessor.Lease));
 
@@ -160,13 +160,13 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_value_that_no_name_can_hold_is_refused_before_the_handler()
+    public async Task Invalid_placeholder_value_throws_before_the_handler_runs()
     {
         _app.Handle<Register, string>(_ => throw new InvalidDataException("It ran."));
 
-        var refused = await Should.ThrowAsync<LockTemplateValueException>(_app.Sender.Send(new Register("a\0b")));
+        var exception = await Should.ThrowAsync<LockTemplateValueException>(_app.Sender.Send(new Register("a\0b")));
 
-        refused.Message.ShouldBe("The value of {UserName|trim|lower} holds a control character.");
+        exception.Message.ShouldBe("The value of {UserName|trim|lower} holds a control character.");
     }
 
     [Locked("order:{Id}")]
@@ -184,7 +184,7 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     [Locked("register:{UserName|trim|lower}")]
     private sealed record Register(string UserName) : IRequest<string>;
 
-    private sealed record Said(LockName LockName) : IRequest<string>, ILockedRequest;
+    private sealed record NamedLockRequest(LockName LockName) : IRequest<string>, ILockedRequest;
 
     private sealed record Plain : IRequest<ILockLease?>;
 

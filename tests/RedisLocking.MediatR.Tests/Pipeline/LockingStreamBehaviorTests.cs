@@ -25,7 +25,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     [Fact]
-    public async Task The_lock_is_held_from_the_first_item_until_the_stream_ends()
+    public async Task Lock_is_held_from_the_first_item_until_the_stream_completes()
     {
         var stream = _app.Sender.CreateStream(new Report(3));
         await _app.ShouldBeFreeAsync("report");
@@ -37,7 +37,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_handler_sees_the_lease_at_every_item_and_the_reader_never()
+    public async Task Lease_is_visible_to_the_stream_handler_but_not_to_the_reader()
     {
         await foreach (var item in _app.Sender.CreateStream(new Report(3)))
         {
@@ -49,7 +49,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_reader_that_stops_early_gives_the_lock_back()
+    public async Task Lock_is_released_when_the_reader_stops_early()
     {
         await foreach (var item in _app.Sender.CreateStream(new Report(3)))
         {
@@ -62,7 +62,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lock_that_somebody_else_holds_is_a_conflict_for_the_reader()
+    public async Task Enumerating_a_stream_throws_a_conflict_when_the_lock_is_held()
     {
         await using var held = await _app.Locks.Mutex("report").TryAcquireAsync();
 
@@ -73,7 +73,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_stream_that_throws_gives_the_lock_back()
+    public async Task Lock_is_released_when_the_stream_throws()
     {
         await Should.ThrowAsync<InvalidDataException>(() => _app.Sender.CreateStream(new Report(-1)).ToListAsync().AsTask());
 
@@ -81,7 +81,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_streams_token_is_cancelled_when_the_lease_is_lost()
+    public async Task Stream_is_canceled_when_the_lease_is_lost()
     {
         await using var reader = _app.Sender.CreateStream(new Report(int.MaxValue)).GetAsyncEnumerator();
         (await reader.MoveNextAsync()).ShouldBeTrue();
@@ -100,7 +100,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_reader_that_cancels_is_cancelled_and_not_lost()
+    public async Task Reader_cancellation_is_not_reported_as_a_lost_lock()
     {
         using var caller = new CancellationTokenSource();
         await using var reader = _app.Sender.CreateStream(new Report(3), caller.Token).GetAsyncEnumerator();
@@ -113,7 +113,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_stream_that_goes_on_after_the_loss_is_broken_off_where_the_policy_aborts()
+    public async Task Stream_that_ignores_lease_loss_throws_when_the_policy_is_Abort()
     {
         _app.Stream<StrictReport, int>((_, _) => AsyncEnumerable.Range(1, 3));
         await using var reader = _app.Sender.CreateStream(new StrictReport()).GetAsyncEnumerator();
@@ -125,7 +125,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_stream_that_says_no_lock_passes_through()
+    public async Task Stream_without_a_lock_passes_through()
     {
         _app.Stream<PlainReport, int>((_, _) => AsyncEnumerable.Range(1, 3));
 

@@ -19,7 +19,7 @@ public sealed class LossTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     [Fact]
-    public async Task A_handler_that_stops_for_the_loss_of_its_lease_ends_with_that_loss()
+    public async Task Handler_canceled_by_lease_loss_throws_LockLostException()
     {
         _app.Handle<Pay, string>(async (_, _) =>
         {
@@ -36,7 +36,7 @@ public sealed class LossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_handler_is_stopped_when_the_lease_of_its_upgrade_is_lost()
+    public async Task Losing_an_upgraded_lease_throws_LockLostException()
     {
         _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { MaxHold = MaxHold, Mode = LockMode.Read });
         _app.Handle<Pay, string>(async (_, stop) =>
@@ -53,7 +53,7 @@ public sealed class LossTests : IAsyncDisposable
     [Theory]
     [InlineData(WhenLost.Signal)]
     [InlineData(WhenLost.Abort)]
-    public async Task The_lease_of_an_upgrade_is_released_with_the_request(WhenLost whenLost)
+    public async Task Upgraded_lease_is_released_when_the_request_completes(WhenLost whenLost)
     {
         _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { Mode = LockMode.Read, WhenLost = whenLost });
         _app.Handle<Pay, string>(async (_, stop) => (await _app.Accessor.Lease!.UpgradeAsync(TimeSpan.Zero, stop)).Name.Value);
@@ -65,7 +65,7 @@ public sealed class LossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_handler_that_its_caller_stops_is_cancelled_and_not_lost()
+    public async Task Caller_cancellation_is_not_reported_as_a_lost_lock()
     {
         using var caller = new CancellationTokenSource();
         _app.Handle<Pay, string>(async (_, ct) =>
@@ -80,23 +80,23 @@ public sealed class LossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_handler_that_goes_on_after_the_loss_answers_where_the_policy_only_signals()
+    public async Task Handler_that_ignores_lease_loss_succeeds_when_the_policy_is_Signal()
     {
-        _app.Handle<Pay, string>(_ => LoseAndAnswer());
+        _app.Handle<Pay, string>(_ => LoseLeaseAndRespond());
 
         (await _app.Sender.Send(new Pay(1))).ShouldBe("paid");
     }
 
     [Fact]
-    public async Task A_handler_that_goes_on_after_the_loss_is_an_error_where_the_policy_aborts()
+    public async Task Handler_that_ignores_lease_loss_fails_when_the_policy_is_Abort()
     {
-        _app.Handle<PayStrictly, string>(_ => LoseAndAnswer());
+        _app.Handle<PayStrictly, string>(_ => LoseLeaseAndRespond());
 
         (await Should.ThrowAsync<LockLostException>(_app.Sender.Send(new PayStrictly(1)))).Name.ShouldBe("order:1");
     }
 
     [Fact]
-    public async Task A_lease_that_is_kept_is_no_error_where_the_policy_aborts()
+    public async Task Request_succeeds_with_the_Abort_policy_when_the_lease_is_not_lost()
     {
         _app.Handle<PayStrictly, string>(_ => "paid");
 
@@ -105,7 +105,7 @@ public sealed class LossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_handler_that_releases_early_has_not_lost_its_lease()
+    public async Task Early_release_by_the_handler_is_not_treated_as_a_loss()
     {
         _app.Handle<PayStrictly, string>(async (_, _) =>
         {
@@ -117,7 +117,7 @@ public sealed class LossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_handlers_own_token_is_cancelled_when_the_lease_is_lost()
+    public async Task Handler_cancellation_token_is_canceled_when_the_lease_is_lost()
     {
         _app.Handle<Pay, string>(async (_, ct) =>
         {
@@ -129,7 +129,7 @@ public sealed class LossTests : IAsyncDisposable
         (await Should.ThrowAsync<LockLostException>(_app.Sender.Send(new Pay(1)))).Name.ShouldBe("order:1");
     }
 
-    private string LoseAndAnswer()
+    private string LoseLeaseAndRespond()
     {
         _app.Time.Advance(MaxHold);
         return "paid";

@@ -27,38 +27,38 @@ public sealed class NestedSendTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     [Fact]
-    public async Task A_lock_that_the_flow_holds_already_is_refused_at_once_by_its_name()
+    public async Task Nested_request_throws_immediately_when_the_async_flow_holds_its_lock()
     {
-        var refused = await Should.ThrowAsync<LockHeldByFlowException>(_app.Sender.Send(new Ship(1, new Pay(1))));
+        var exception = await Should.ThrowAsync<LockHeldByFlowException>(_app.Sender.Send(new Ship(1, new Pay(1))));
 
-        refused.Name.ShouldBe(new LockName("order:1"));
-        refused.Message.ShouldStartWith("Lock 'order:1' is already held by this async flow, which would wait for itself.");
-        refused.Message.ShouldContain($"With ShareHeld = true in its [Locked], request {typeof(Pay).FullName} runs under that lease.");
+        exception.Name.ShouldBe(new LockName("order:1"));
+        exception.Message.ShouldStartWith("Lock 'order:1' is already held by this async flow, which would wait for itself.");
+        exception.Message.ShouldContain($"With ShareHeld = true in its [Locked], request {typeof(Pay).FullName} runs under that lease.");
         await _app.ShouldBeFreeAsync("order:1");
     }
 
     [Fact]
-    public async Task Another_lock_than_the_flow_holds_is_taken() => (await _app.Sender.Send(new Ship(1, new Pay(2)))).ShouldBe("paid");
+    public async Task Nested_request_acquires_a_different_lock() => (await _app.Sender.Send(new Ship(1, new Pay(2)))).ShouldBe("paid");
 
     [Fact]
-    public async Task A_request_that_shares_runs_under_the_lease_of_the_flow()
+    public async Task ShareHeld_request_runs_under_the_outer_lease()
     {
         (await _app.Sender.Send(new Ship(1, new PayShared(1)))).ShouldBe("order:1");
         await _app.ShouldBeFreeAsync("order:1");
     }
 
     [Fact]
-    public async Task A_request_that_shares_takes_the_lock_where_nobody_holds_it() =>
+    public async Task ShareHeld_request_acquires_the_lock_when_it_is_not_held() =>
         (await _app.Sender.Send(new PayShared(1))).ShouldBe("order:1");
 
     [Fact]
-    public async Task A_request_that_shares_cannot_release_the_lease_of_the_flow() =>
+    public async Task ShareHeld_request_cannot_release_the_outer_lease() =>
         (await _app.Sender.Send(new Ship(1, new PayShared(1, Releases: true)))).ShouldBe("order:1");
 
     [Fact]
-    public async Task A_request_that_shares_one_of_its_locks_takes_and_releases_the_others()
+    public async Task ShareHeld_request_acquires_and_releases_the_locks_that_are_not_shared()
     {
-        _app.Handle<Look, string>(async (look, ct) =>
+        _app.Handle<Inspect, string>(async (inspect, ct) =>
         {
             var inner = await _app.Sender.Send(new PayFromStock(1, 7), ct);
             await _app.ShouldBeFreeAsync("stock:7");
@@ -66,11 +66,11 @@ public sealed class NestedSendTests : IAsyncDisposable
             return inner;
         });
 
-        (await _app.Sender.Send(new Look(1))).ShouldBe("stock:7, with order:1");
+        (await _app.Sender.Send(new Inspect(1))).ShouldBe("stock:7, with order:1");
     }
 
     [Fact]
-    public async Task A_conflict_on_a_lock_that_is_not_shared_is_a_conflict()
+    public async Task ShareHeld_request_throws_a_conflict_when_an_unshared_lock_is_held()
     {
         await using var held = await _app.Locks.Mutex("stock:7").TryAcquireAsync();
 
@@ -78,20 +78,20 @@ public sealed class NestedSendTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lease_that_is_lost_is_not_shared()
+    public async Task Lost_lease_is_not_shared_with_a_nested_request()
     {
-        _app.Handle<Dawdle, string>(async (dawdle, ct) =>
+        _app.Handle<SlowRequest, string>(async (request, ct) =>
         {
             _app.Time.Advance(TimeSpan.FromSeconds(5));
             return await _app.Sender.Send(new PayShared(1), ct);
         });
         _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { MaxHold = TimeSpan.FromSeconds(5) });
 
-        await Should.ThrowAsync<LockLostException>(_app.Sender.Send(new Dawdle(1)));
+        await Should.ThrowAsync<LockLostException>(_app.Sender.Send(new SlowRequest(1)));
     }
 
     [Fact]
-    public async Task A_request_with_a_MinHold_is_refused_until_it_has_passed()
+    public async Task Request_conflicts_until_the_MinHold_of_the_previous_request_elapses()
     {
         _app.Handle<Remind, string>(_ => "sent");
         await _app.Sender.Send(new Remind(1));
@@ -103,7 +103,7 @@ public sealed class NestedSendTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lease_that_would_free_the_lock_before_the_MinHold_is_not_shared()
+    public async Task Lease_with_a_shorter_MinHold_is_not_shared_with_a_nested_request()
     {
         _app.Handle<Remind, string>(_ => "sent");
 
@@ -111,12 +111,12 @@ public sealed class NestedSendTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_method_that_a_handler_calls_shares_the_lease_of_its_request()
+    public async Task Method_called_by_a_handler_can_share_the_request_lease()
     {
-        _app.Handle<Look, string>((_, ct) =>
+        _app.Handle<Inspect, string>((_, ct) =>
             _app.Locks.Mutex("order:1", new() { ShareHeld = true }).RunAsync((_, stop) => _app.Sender.Send(new PayShared(1), stop), ct));
 
-        (await _app.Sender.Send(new Look(1))).ShouldBe("order:1");
+        (await _app.Sender.Send(new Inspect(1))).ShouldBe("order:1");
         await _app.ShouldBeFreeAsync("order:1");
     }
 
@@ -127,10 +127,10 @@ public sealed class NestedSendTests : IAsyncDisposable
     private sealed record Ship(int Id, IRequest<string> Inner) : IRequest<string>;
 
     [Locked("order:{Id}")]
-    private sealed record Look(int Id) : IRequest<string>;
+    private sealed record Inspect(int Id) : IRequest<string>;
 
     [Locked("order:{Id}")]
-    private sealed record Dawdle(int Id) : IRequest<string>;
+    private sealed record SlowRequest(int Id) : IRequest<string>;
 
     [Locked("order:{Id}")]
     private sealed record Pay(int Id) : IRequest<string>;

@@ -13,21 +13,21 @@ public sealed class OutageTests : IAsyncDisposable
     public OutageTests()
     {
         _app.Handle<Pay, string>(_ => _app.Accessor.Lease is null ? "paid without a lock" : "paid");
-        _app.Services.AddSingleton<ILockProvider, BrokenLocks>()
+        _app.Services.AddSingleton<ILockProvider, UnavailableLockProvider>()
             .AddSingleton<ILoggerFactory>(new ListedLogs(_log));
     }
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     [Fact]
-    public async Task A_store_that_is_down_refuses_the_request()
+    public async Task Request_throws_when_the_lock_store_is_unavailable()
     {
         (await Should.ThrowAsync<LockUnavailableException>(_app.Sender.Send(new Pay(1)))).Name.ShouldBe("order:1");
         _log.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task A_policy_that_proceeds_handles_it_without_the_lock_and_logs_that()
+    public async Task Proceed_policy_runs_the_request_without_the_lock_and_logs_a_warning()
     {
         _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed });
 
@@ -41,7 +41,7 @@ public sealed class OutageTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_policy_that_proceeds_streams_without_the_lock()
+    public async Task Proceed_policy_runs_a_stream_without_the_lock()
     {
         _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed });
         _app.Stream<Report, int>((_, _) => AsyncEnumerable.Range(1, 3));
@@ -52,7 +52,7 @@ public sealed class OutageTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_holder_of_another_kind_is_no_outage_for_a_policy_that_proceeds()
+    public async Task Proceed_policy_does_not_treat_a_lock_type_mismatch_as_an_outage()
     {
         await using var app = new TestApp().Handle<Pay, string>(_ => "paid");
         app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed });

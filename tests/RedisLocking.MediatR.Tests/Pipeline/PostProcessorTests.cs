@@ -12,7 +12,7 @@ public sealed class PostProcessorTests
     private readonly List<string> _log = [];
 
     [Fact]
-    public async Task Behind_the_locks_a_post_processor_runs_under_them()
+    public async Task Post_processor_added_after_AddLocking_runs_under_the_lock()
     {
         await using var app = Create(configuration => configuration.AddOpenBehavior(typeof(RequestPostProcessorBehavior<,>)));
         app.Services.AddTransient<IRequestPostProcessor<Pay, Receipt>, Commit>();
@@ -25,7 +25,7 @@ public sealed class PostProcessorTests
     }
 
     [Fact]
-    public async Task Before_the_locks_it_runs_without_them_and_the_start_warns()
+    public async Task Post_processor_outside_the_lock_causes_a_startup_warning()
     {
         await using var app = Create(configuration => configuration.AddRequestPostProcessor<Commit>());
         await app.StartAsync();
@@ -36,7 +36,7 @@ public sealed class PostProcessorTests
     }
 
     [Fact]
-    public async Task Post_processors_of_requests_without_a_lock_are_no_reason_to_warn()
+    public async Task Post_processor_of_an_unlocked_request_causes_no_warning()
     {
         await using var app = Create(configuration => configuration.AddRequestPostProcessor<Count>());
 
@@ -49,13 +49,13 @@ public sealed class PostProcessorTests
     {
         var app = new TestApp(configure);
         app.Services.AddSingleton<ILoggerFactory>(new ListedLogs(_log));
-        return app.Handle<Pay, Receipt>(_ => new Receipt()).Handle<Look, Receipt>(_ => new Receipt());
+        return app.Handle<Pay, Receipt>(_ => new Receipt()).Handle<Inspect, Receipt>(_ => new Receipt());
     }
 
     [Locked("order:{Id}")]
     private sealed record Pay(int Id) : IRequest<Receipt>;
 
-    private sealed record Look : IRequest<Receipt>;
+    private sealed record Inspect : IRequest<Receipt>;
 
     private sealed class Receipt
     {
@@ -71,8 +71,8 @@ public sealed class PostProcessorTests
         }
     }
 
-    private sealed class Count : IRequestPostProcessor<Look, Receipt>
+    private sealed class Count : IRequestPostProcessor<Inspect, Receipt>
     {
-        public Task Process(Look request, Receipt response, CancellationToken cancellationToken) => Task.CompletedTask;
+        public Task Process(Inspect request, Receipt response, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -43,25 +43,25 @@ public sealed class AggregateTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     [Fact]
-    public async Task Every_line_is_invoiced_once_whoever_adds_and_ships_at_the_same_time()
+    public async Task Every_order_line_is_invoiced_once_under_concurrent_adds_and_shipments()
     {
         var articles = Enumerable.Range(0, 40).Select(number => $"article {number}").ToList();
         var adding = articles.Select(article => Task.Run(() => _app.Sender.Send(new AddLine(1, article))));
         var shipping = Enumerable.Range(0, 10).Select(_ => Task.Run(() => _app.Sender.Send(new Ship(1))));
 
-        await Task.WhenAll([.. adding, .. shipping]).WithPatience();
-        await _app.Sender.Send(new Ship(1)).WithPatience();
+        await Task.WhenAll([.. adding, .. shipping]).WithTestTimeout();
+        await _app.Sender.Send(new Ship(1)).WithTestTimeout();
 
         _invoices.ShouldBe(articles, ignoreOrder: true);
         _orders[1].ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task Another_order_does_not_wait()
+    public async Task Request_for_a_different_order_does_not_wait()
     {
         await using var held = await _app.Locks.Mutex("order:1").AcquireAsync(TimeSpan.Zero);
 
-        await _app.Sender.Send(new AddLine(2, "pen")).WithPatience();
+        await _app.Sender.Send(new AddLine(2, "pen")).WithTestTimeout();
 
         _orders[2].ShouldBe(["pen"]);
     }

@@ -9,7 +9,7 @@ public sealed class LockedRequestTests
     private readonly LockPolicies _policies = new LockPolicies().Add("patient", new LockPolicy { Wait = TimeSpan.FromSeconds(5) });
 
     [Fact]
-    public void Find_RequestThatSaysNoLock_IsNull() => Find<Plain>().ShouldBeNull();
+    public void Find_RequestWithoutLock_ReturnsNull() => Find<Plain>().ShouldBeNull();
 
     [Fact]
     public void Find_Attribute_HasItsPolicyAndTemplates()
@@ -22,13 +22,13 @@ public sealed class LockedRequestTests
     }
 
     [Fact]
-    public void Find_ChildOfALockedRequest_IsLockedToo() => Find<PatientChild>().ShouldNotBeNull();
+    public void Find_DerivedRequest_InheritsLock() => Find<PatientChild>().ShouldNotBeNull();
 
     [Fact]
     public void Find_LockedRequest_TakesItsPolicyFromAnAttributeWithoutTemplates()
     {
-        Find<Said>().ShouldNotBeNull().Policy.ShouldBe(new LockPolicy());
-        Find<SaidPatiently>().ShouldNotBeNull().Policy.Wait.ShouldBe(TimeSpan.FromSeconds(5));
+        Find<NamedLockRequest>().ShouldNotBeNull().Policy.ShouldBe(new LockPolicy());
+        Find<NamedLockRequestWithPolicy>().ShouldNotBeNull().Policy.Wait.ShouldBe(TimeSpan.FromSeconds(5));
     }
 
     [Theory]
@@ -49,13 +49,13 @@ public sealed class LockedRequestTests
     [InlineData(typeof(BothKinds), "Mode (Read) and Permits (5) exclude each other: a semaphore has neither readers nor writers")]
     [InlineData(typeof(NoTemplate), "[Locked] has no template, as in [Locked(\"order:{Id}\")]")]
     [InlineData(typeof(WithMethods), "Methods of [Locked] are HTTP methods, which only an endpoint has; remove them")]
-    [InlineData(typeof(SaidTwice), "it has two names, in the templates of [Locked] and in its LockName")]
-    public void Find_Mistake_NamesTheRequestAndSaysWhatIsWrong(Type request, string message)
+    [InlineData(typeof(TemplateAndLockName), "it has two names, in the templates of [Locked] and in its LockName")]
+    public void Find_InvalidSettings_ReportsRequestAndReason(Type request, string message)
     {
-        var refused = Should.Throw<InvalidOperationException>(() => LockedMessage.Find(request, _policies));
+        var exception = Should.Throw<InvalidOperationException>(() => LockedMessage.Find(request, _policies));
 
-        refused.Message.ShouldStartWith($"The lock of request {request.FullName}: ");
-        refused.Message.ShouldContain(message);
+        exception.Message.ShouldStartWith($"The lock of request {request.FullName}: ");
+        exception.Message.ShouldContain(message);
     }
 
     private LockedMessage? Find<TRequest>() => LockedMessage.Find(typeof(TRequest), _policies);
@@ -67,10 +67,10 @@ public sealed class LockedRequestTests
 
     private sealed record PatientChild(int Id) : Patient(Id);
 
-    private sealed record Said(LockName LockName) : IRequest, ILockedRequest;
+    private sealed record NamedLockRequest(LockName LockName) : IRequest, ILockedRequest;
 
     [Locked(Policy = "patient")]
-    private sealed record SaidPatiently(LockName LockName) : IRequest, ILockedRequest;
+    private sealed record NamedLockRequestWithPolicy(LockName LockName) : IRequest, ILockedRequest;
 
     [Locked("a:{Idd}")]
     private sealed record UnknownProperty(int Id, Uri User) : IRequest;
@@ -136,5 +136,5 @@ public sealed class LockedRequestTests
     private sealed record NoTemplate(int Id) : IRequest;
 
     [Locked("a:{Id}")]
-    private sealed record SaidTwice(int Id, LockName LockName) : IRequest, ILockedRequest;
+    private sealed record TemplateAndLockName(int Id, LockName LockName) : IRequest, ILockedRequest;
 }

@@ -11,15 +11,15 @@ public sealed class RequestNamesTests
     private static readonly DateTimeOffset Day = new(2030, 1, 2, 3, 4, 5, 678, TimeSpan.FromHours(1));
 
     [Fact]
-    public void Of_Properties_AreReadThroughTheirPath() =>
+    public void GetNames_NestedProperties_ReadsEachPath() =>
         Names(new Register(" Ann ", new User("a@b.c", new Address("Bern")))).ShouldBe(["register:ann/a@b.c/Bern"]);
 
     [Fact]
-    public void Of_SeveralTemplates_AreNamesInTheirOrder() =>
+    public void GetNames_MultipleTemplates_ReturnsNamesInOrder() =>
         Names(new Transfer(2, 1)).ShouldBe(["account:2", "account:1"]);
 
     [Fact]
-    public void Of_ValuesOfEveryKind_AreTheSameTextInEveryCulture()
+    public void GetNames_ValuesOfAnyType_AreCultureInvariant()
     {
         var before = CultureInfo.CurrentCulture;
         try
@@ -40,7 +40,7 @@ public sealed class RequestNamesTests
     }
 
     [Fact]
-    public void Of_StructAndInheritedAndHiddenProperties_AreRead()
+    public void GetNames_StructInheritedAndHiddenProperties_AreRead()
     {
         Names(new Point(1, 2)).ShouldBe(["point:1/2"]);
         Names(new Child { Id = 5, Kind = "new" }).ShouldBe(["5:new"]);
@@ -56,18 +56,18 @@ public sealed class RequestNamesTests
 
     [Theory]
     [MemberData(nameof(WithoutAValue), DisableDiscoveryEnumeration = true)]
-    public void Of_MissingValueAnywhereOnThePath_NamesThePlaceholder(Register request, string placeholder) =>
+    public void GetNames_MissingValueOnPath_ReportsPlaceholder(Register request, string placeholder) =>
         Should.Throw<LockTemplateValueException>(() => Names(request)).Message.ShouldBe($"The value of {placeholder} is missing or empty.");
 
     [Fact]
-    public void Of_NullableWithoutAValue_IsMissing()
+    public void GetNames_NullableWithoutValue_Throws()
     {
         Names(new WithoutId(7)).ShouldBe(["7"]);
         Should.Throw<LockTemplateValueException>(() => Names(new WithoutId(null)));
     }
 
     [Fact]
-    public void Of_PropertyOnThePath_IsReadOnce()
+    public void GetNames_PropertyOnPath_IsReadOnce()
     {
         var request = new Counted();
 
@@ -77,11 +77,11 @@ public sealed class RequestNamesTests
     }
 
     [Fact]
-    public void Of_LockedRequest_IsWhatItSays() => Names(new Said("any:thing")).ShouldBe(["any:thing"]);
+    public void GetNames_ILockedRequest_ReturnsItsLockName() => Names(new NamedLockRequest("any:thing")).ShouldBe(["any:thing"]);
 
     private static string[] Names<TRequest>(TRequest request)
         where TRequest : notnull =>
-        [.. LockedMessage.Find(typeof(TRequest), new LockPolicies())!.NamesOf(request).All.Select(name => name.Value)];
+        [.. LockedMessage.Find(typeof(TRequest), new LockPolicies())!.GetNames(request).All.Select(name => name.Value)];
 
     [Locked("register:{UserName|trim|lower}/{User.Email}/{User.Address.Town}")]
     public sealed record Register(string? UserName, User? User) : IRequest<string>;
@@ -136,7 +136,7 @@ public sealed class RequestNamesTests
         }
     }
 
-    public sealed record Said(string Name) : IRequest<string>, ILockedRequest
+    public sealed record NamedLockRequest(string Name) : IRequest<string>, ILockedRequest
     {
         public LockName LockName => Name;
     }

@@ -19,18 +19,18 @@ public sealed class RequestValueTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     [Fact]
-    public Task Equal_values_exclude_each_other() => _app.Sender.Send(new Price(1.50m, () =>
-        Should.ThrowAsync<LockConflictException>(OutsideOfTheFlow.RunAsync(() => _app.Sender.Send(new Price(1.500m, Nothing))))));
+    public Task Equal_decimals_with_different_scales_use_the_same_lock() => _app.Sender.Send(new Price(1.50m, () =>
+        Should.ThrowAsync<LockConflictException>(SeparateAsyncFlow.RunAsync(() => _app.Sender.Send(new Price(1.500m, Nothing))))));
 
     [Fact]
-    public Task The_handler_gets_the_lease_of_its_value_while_the_former_name_is_held_too() => _app.Sender.Send(new Price(1.50m, () =>
+    public Task Handler_gets_the_canonical_lease_while_the_legacy_name_is_also_held() => _app.Sender.Send(new Price(1.50m, () =>
     {
         (_app.Accessor.Lease!.Name.Value, _app.Accessor.Lease.Parts.Count).ShouldBe(("price:1.5", 0));
         return _app.ShouldBeHeldAsync("price:1.50");
     }));
 
     [Fact]
-    public async Task A_request_that_had_another_lock_than_its_sender_before_0_4_shares_the_lock()
+    public async Task Nested_request_shares_the_lock_if_its_legacy_name_differs_from_the_outer_one()
     {
         (await _app.Sender.Send(new Price(1.50m, () => _app.Sender.Send(new Price(1.5m, Nothing))))).ShouldBe("done");
         (await _app.Sender.Send(new Price(1.5m, () => _app.Sender.Send(new Price(1.50m, Nothing))))).ShouldBe("done");
@@ -40,7 +40,7 @@ public sealed class RequestValueTests : IAsyncDisposable
     [Theory]
     [InlineData(null, "begin, write, commit")]
     [InlineData("a", "begin, guard a, write, commit")]
-    public async Task Without_its_value_a_request_may_run_without_its_lock_but_in_its_transaction(string? title, string steps)
+    public async Task Fenced_request_with_a_missing_value_runs_in_a_transaction_without_the_lock(string? title, string steps)
     {
         _app.Handle<NewList, string>(async (_, _) =>
         {

@@ -24,7 +24,7 @@ public sealed class WrapperTests : IAsyncDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task The_locks_last_until_the_wrapper_ends(int wrappers)
+    public async Task Inner_request_locks_are_held_until_the_wrapper_completes(int wrappers)
     {
         _afterInner = () => _app.ShouldBeHeldAsync("b");
         var request = Wrap(new Pair("a", "b", () => _app.ShouldBeHeldAsync("a")));
@@ -35,7 +35,7 @@ public sealed class WrapperTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_conflict_is_thrown_before_the_wrapper_could_catch_it()
+    public async Task Conflict_is_thrown_before_the_wrapper_handler_runs()
     {
         _app.Handle<Identified<Plain>, string>(_ => "the wrapper has run");
         await using var held = await _app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
@@ -54,7 +54,7 @@ public sealed class WrapperTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_wrapper_and_its_request_take_one_permit()
+    public async Task Wrapper_and_its_inner_request_use_one_permit()
     {
         await using var other = await _app.Locks.Semaphore("a", 2).AcquireAsync(TimeSpan.Zero);
 
@@ -62,7 +62,7 @@ public sealed class WrapperTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Around_a_request_without_a_lock_it_takes_none()
+    public async Task Wrapper_acquires_no_lock_for_an_unlocked_inner_request()
     {
         _afterInner = () => Task.Run(() => _app.Accessor.Lease.ShouldBeNull());
 
@@ -70,11 +70,11 @@ public sealed class WrapperTests : IAsyncDisposable
     }
 
     [Fact]
-    public Task The_handler_of_the_inner_request_still_cannot_take_the_lock_again() =>
+    public Task Inner_request_handler_cannot_acquire_the_same_lock_again() =>
         Should.ThrowAsync<LockHeldByFlowException>(_app.Sender.Send(Wrap(new Plain("a", () => _app.Sender.Send(new Plain("a", () => Task.CompletedTask))))));
 
     [Fact]
-    public async Task A_wrong_wrapper_stops_the_start()
+    public async Task Startup_fails_when_wrapper_settings_are_invalid()
     {
         _app.Handle<Misnamed, string>(_ => "").Handle<WithOwnWait, string>(_ => "");
 
@@ -85,7 +85,7 @@ public sealed class WrapperTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_wrapper_around_what_is_never_a_request_is_an_error_in_the_log()
+    public async Task Error_is_logged_when_Inner_refers_to_a_collection_or_scalar()
     {
         List<string> log = [];
         _app.Services.AddSingleton<ILoggerFactory>(new ListedLogs(log));

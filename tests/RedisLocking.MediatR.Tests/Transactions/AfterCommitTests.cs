@@ -15,7 +15,7 @@ public sealed class AfterCommitTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     [Fact]
-    public async Task Work_of_a_handler_and_of_its_requests_follows_the_commit_under_the_lock()
+    public async Task After_commit_callbacks_of_nested_requests_run_after_the_commit_under_the_lock()
     {
         await _app.Sender.Send(new Fence("a", async () =>
         {
@@ -30,7 +30,7 @@ public sealed class AfterCommitTests : IAsyncDisposable
     [Theory]
     [InlineData("write", "begin, guard a, write, rollback")]
     [InlineData("commit", "begin, guard a, write, commit, rollback")]
-    public async Task Without_a_commit_it_never_runs(string failing, string steps)
+    public async Task After_commit_callback_does_not_run_after_a_rollback(string failing, string steps)
     {
         _app.Database().FailOnce(failing, new RecordedDatabaseException());
 
@@ -44,7 +44,7 @@ public sealed class AfterCommitTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Its_failure_is_logged_and_stops_neither_the_request_nor_other_work()
+    public async Task After_commit_failure_is_logged_and_does_not_affect_the_request_or_other_callbacks()
     {
         List<string> logs = [];
         _app.Services.AddSingleton<ILoggerFactory>(new ListedLogs(logs));
@@ -57,7 +57,7 @@ public sealed class AfterCommitTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Outside_of_a_fenced_handler_it_runs_at_once_unless_a_transaction_is_open()
+    public async Task After_commit_callback_outside_a_fenced_handler_runs_immediately_unless_a_transaction_is_open()
     {
         await AfterCommit.RunAsync(_app.Step("mail"));
         using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))

@@ -34,7 +34,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [InlineData("guard a", typeof(LockUnavailableException), "begin, guard a, rollback")]
     [InlineData("write", typeof(RecordedDatabaseException), "begin, guard a, write, rollback")]
     [InlineData("commit", typeof(RecordedDatabaseException), "begin, guard a, write, commit, rollback")]
-    public async Task A_database_is_unavailable_only_while_it_is_certain_that_nothing_has_run(string step, Type thrown, string steps)
+    public async Task Database_failure_is_reported_as_unavailable_only_before_the_handler_runs(string step, Type thrown, string steps)
     {
         _app.Database().FailOnce(step, new RecordedDatabaseException());
 
@@ -45,7 +45,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lease_that_is_lost_before_the_commit_prevents_it()
+    public async Task Lease_lost_before_the_commit_causes_a_rollback()
     {
         await Should.ThrowAsync<LockLostException>(_app.Sender.Send(new ShortFence("a", LoseAsync)));
 
@@ -61,7 +61,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_cancelled_request_commits_nothing()
+    public async Task Canceled_fenced_request_is_rolled_back()
     {
         using var sender = new CancellationTokenSource();
 
@@ -71,7 +71,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_result_of_a_conflict_has_no_transaction()
+    public async Task Conflict_response_does_not_begin_a_transaction()
     {
         var factory = Substitute.For<ILockConflictFactory<string>>();
         factory.CreateResponse(default!).ReturnsForAnyArgs("busy");
@@ -87,22 +87,22 @@ public sealed class FencedRequestTests : IAsyncDisposable
     {
         await using var app = FencedApp.Create(configuration => configuration.AddBehavior<Swallow>());
 
-        var refusal = await Should.ThrowAsync<InvalidOperationException>(app.Sender.Send(new Fence("a", () => throw new FormatException())));
+        var exception = await Should.ThrowAsync<InvalidOperationException>(app.Sender.Send(new Fence("a", () => throw new FormatException())));
 
-        refusal.InnerException.ShouldBeOfType<FormatException>();
+        exception.InnerException.ShouldBeOfType<FormatException>();
         app.Database().Steps.ShouldBe("begin, guard a, rollback");
     }
 
     [Theory]
     [InlineData(true, "begin, guard a, write, rollback")]
     [InlineData(false, "begin, guard a, commit")]
-    public async Task The_swallowed_exception_of_a_behavior_prevents_the_commit_if_the_handler_has_begun(bool afterHandler, string steps)
+    public async Task Swallowed_behavior_exception_prevents_the_commit_only_after_the_handler_starts(bool afterHandler, string steps)
     {
         _app.Services.AddSingleton<IPipelineBehavior<Fence, string>, Swallow>().AddSingleton<IPipelineBehavior<Fence, string>>(new Fail(afterHandler));
 
-        var refusal = await Record.ExceptionAsync(() => _app.Sender.Send(new Fence("a", _app.Step("write"))));
+        var exception = await Record.ExceptionAsync(() => _app.Sender.Send(new Fence("a", _app.Step("write"))));
 
-        (refusal?.InnerException is FormatException).ShouldBe(afterHandler);
+        (exception?.InnerException is FormatException).ShouldBe(afterHandler);
         _app.Database().Steps.ShouldBe(steps);
     }
 
@@ -117,26 +117,26 @@ public sealed class FencedRequestTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Every_mistake_stops_the_start()
+    public async Task Startup_reports_every_invalid_fenced_request()
     {
         _app.Handle<Unlocked, int>(_ => 0).Handle<Reader, int>(_ => 0).Handle<Proceeding, int>(_ => 0).Handle<Twice, int>(_ => 0);
         _app.Stream<Rows, int>((_, _) => AsyncEnumerable.Empty<int>());
         _app.Services.Configure<LockPolicies>(policies => policies.Add("open", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }));
         _app.Services.AddTransient<IRequestHandler<OnHandle>, WrongHandler>().RemoveAll<RecordedDatabase>();
 
-        var mistakes = (await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync)).Message;
+        var errors = (await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync)).Message;
 
-        mistakes.ShouldContain("Unlocked: it is [Fenced], but has no lock");
-        mistakes.ShouldContain("Reader: it is [Fenced], but readers");
-        mistakes.ShouldContain("Proceeding: it is [Fenced], but with WhenUnavailable.Proceed");
-        mistakes.ShouldContain("Twice: it has two different [Fenced]");
-        mistakes.ShouldContain("Rows: it is [Fenced], but the reader of a stream");
-        mistakes.ShouldContain("WrongHandler: [Fenced] is on a handler");
-        mistakes.ShouldContain(".Fence: Register the database.");
+        errors.ShouldContain("Unlocked: it is [Fenced], but has no lock");
+        errors.ShouldContain("Reader: it is [Fenced], but readers");
+        errors.ShouldContain("Proceeding: it is [Fenced], but with WhenUnavailable.Proceed");
+        errors.ShouldContain("Twice: it has two different [Fenced]");
+        errors.ShouldContain("Rows: it is [Fenced], but the reader of a stream");
+        errors.ShouldContain("WrongHandler: [Fenced] is on a handler");
+        errors.ShouldContain(".Fence: Register the database.");
     }
 
     [Fact]
-    public async Task Without_a_host_the_first_request_finds_the_mistake()
+    public async Task Invalid_fenced_request_throws_on_first_use_without_a_host()
     {
         _app.Handle<Unlocked, int>(_ => 0).Stream<Rows, int>((_, _) => AsyncEnumerable.Empty<int>()).Services.RemoveAll<RecordedDatabase>();
 
@@ -146,7 +146,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_pipeline_that_does_not_know_the_scope_is_refused()
+    public async Task Fenced_request_fails_when_the_pipeline_does_not_capture_the_sender_scope()
     {
         _app.Services.RemoveAll<IPipelineBehavior<Fence, string>>();
 

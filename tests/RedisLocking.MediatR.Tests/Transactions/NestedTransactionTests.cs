@@ -17,7 +17,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     [Theory]
     [InlineData(false, "commit")]
     [InlineData(true, "rollback")]
-    public async Task Their_locks_guard_the_transaction_once_and_are_held_until_it_has_ended(bool fails, string end)
+    public async Task Nested_locks_guard_the_transaction_once_and_are_held_until_it_ends(bool fails, string end)
     {
         _app.Database().Before[end] = () => Task.WhenAll(_app.ShouldBeHeldAsync("b"), _app.ShouldBeHeldAsync("c"), _app.ShouldBeHeldAsync("d"));
 
@@ -74,7 +74,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lease_that_is_lost_after_its_request_prevents_the_commit()
+    public async Task Nested_lease_lost_after_its_request_completes_prevents_the_commit()
     {
         var lost = await Should.ThrowAsync<LockLostException>(InTransactionAsync(async () =>
         {
@@ -86,7 +86,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Parallel_requests_take_turns()
+    public async Task Parallel_nested_requests_run_one_at_a_time()
     {
         await InTransactionAsync(() => Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Task.Run(() => SendAsync(new Fence("b", async () =>
         {
@@ -100,40 +100,40 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     [Fact]
     public async Task The_commit_waits_for_a_request_that_was_not_awaited()
     {
-        var goOn = new TaskCompletionSource();
+        var resume = new TaskCompletionSource();
         Task? unawaited = null;
 
         var outer = InTransactionAsync(() => Task.FromResult(unawaited = SendAsync(new Plain("b", async () =>
         {
-            await goOn.Task;
+            await resume.Task;
             await _app.Database().StepAsync("late");
         }))));
         await Eventually.BecomesTrueAsync(() => Steps.Contains("guard b"), "the nested request has started");
-        goOn.SetResult();
-        await outer.WithPatience();
+        resume.SetResult();
+        await outer.WithTestTimeout();
 
-        await unawaited!.WithPatience();
+        await unawaited!.WithTestTimeout();
         Steps.ShouldBe("begin, guard a, guard b, late, commit");
     }
 
     [Fact]
-    public async Task A_request_that_waits_for_its_turn_gets_the_lease_of_a_sender_that_has_returned()
+    public async Task Queued_nested_request_reuses_the_lease_of_a_sender_that_has_returned()
     {
-        var goOn = new TaskCompletionSource();
+        var resume = new TaskCompletionSource();
         Task? unawaited = null;
 
         var outer = InTransactionAsync(() => SendAsync(new Plain("b", () =>
-            Task.FromResult(unawaited = Task.WhenAll(SendAsync(new Plain("c", () => goOn.Task)), SendAsync(new Plain("b", _app.Step("late"))))))));
+            Task.FromResult(unawaited = Task.WhenAll(SendAsync(new Plain("c", () => resume.Task)), SendAsync(new Plain("b", _app.Step("late"))))))));
         await Eventually.BecomesTrueAsync(() => unawaited is not null, "both requests are sent");
-        goOn.SetResult();
-        await outer.WithPatience();
+        resume.SetResult();
+        await outer.WithTestTimeout();
 
-        await unawaited!.WithPatience();
+        await unawaited!.WithTestTimeout();
         Steps.ShouldBe("begin, guard a, guard b, guard c, late, commit");
     }
 
     [Fact]
-    public async Task A_request_that_comes_during_the_commit_has_its_own_transaction_afterwards()
+    public async Task Request_sent_during_the_commit_runs_in_a_separate_transaction_afterward()
     {
         var commits = new TaskCompletionSource();
         var isSent = new TaskCompletionSource();
@@ -156,12 +156,12 @@ public sealed class NestedTransactionTests : IAsyncDisposable
             });
         });
 
-        await late!.WithPatience();
+        await late!.WithTestTimeout();
         Steps.ShouldBe("begin, guard a, guard b, 1, commit, begin, guard b, 2, commit");
     }
 
     [Fact]
-    public async Task A_request_in_another_scope_is_no_part_of_the_transaction()
+    public async Task Request_in_another_scope_does_not_join_the_transaction()
     {
         await using var scope = _app.Get<IServiceScopeFactory>().CreateAsyncScope();
         var other = scope.ServiceProvider.GetRequiredService<ISender>();
@@ -179,7 +179,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_request_of_another_database_guards_both_and_keeps_its_lock_to_the_end()
+    public async Task Request_for_another_database_guards_both_transactions_and_holds_its_lock_until_both_end()
     {
         _app.Database().Before["commit"] = () => Task.WhenAll(_app.ShouldBeHeldAsync("b"), _app.ShouldBeHeldAsync("c"));
 
@@ -189,7 +189,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Readers_and_permits_are_kept_but_do_not_guard()
+    public async Task Nested_read_locks_and_permits_do_not_guard_the_transaction()
     {
         await InTransactionAsync(async () =>
         {
@@ -204,7 +204,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_stream_guards_the_transaction_and_keeps_its_lock_if_it_lasts_longer()
+    public async Task Nested_stream_guards_the_transaction_and_can_hold_its_lock_beyond_the_commit()
     {
         IAsyncEnumerator<int>? rows = null;
 
@@ -225,7 +225,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
 
     private Task<string> InTransactionAsync(Func<Task> handler) => SendAsync(new Fence("a", handler));
 
-    private Task<string> SendAsync(Work request) => _app.Sender.Send(request).WithPatience();
+    private Task<string> SendAsync(Work request) => _app.Sender.Send(request).WithTestTimeout();
 
     [Locked("rows")]
     private sealed record Rows : IStreamRequest<int>;

@@ -13,13 +13,13 @@ public sealed class NewerMediatRTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_minimum_version_cancels_the_handlers_token(bool outermost) =>
+    public async Task Locking_works_with_the_minimum_MediatR_version(bool outermost) =>
         (await VersionedScenario.RunAsync(outermost)).ShouldBe("MediatR 12; order:1 held; streamed count count; order:1 lost");
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_newer_version_runs_the_same_binary(bool outermost) =>
+    public async Task Same_binary_works_with_a_newer_MediatR_version(bool outermost) =>
         (await RunAsync(new NewerMediatR(), outermost)).ShouldBe("MediatR 15; order:1 held; streamed count count; order:1 lost");
 
     private static Task<string> RunAsync(AssemblyLoadContext context, bool outermost)

@@ -37,7 +37,7 @@ internal static class VersionedScenario
             services.AddMediatRLocking();
         else
             configuration.AddLocking();
-        configuration.RegisterServicesFromAssemblyContaining<Pay>().AddOpenBehavior(typeof(DropsTheToken<,>));
+        configuration.RegisterServicesFromAssemblyContaining<Pay>().AddOpenBehavior(typeof(TokenDroppingBehavior<,>));
 
         var mediatR = typeof(ISender).Assembly;
         var extensions = mediatR.GetType("Microsoft.Extensions.DependencyInjection.MediatRServiceCollectionExtensions")
@@ -63,7 +63,7 @@ internal static class VersionedScenario
     [Locked("count")]
     private sealed record Count : IStreamRequest<string>;
 
-    private sealed class DropsTheToken<TRequest, TResponse> : IPipelineBehavior<TRequest, TResponse>
+    private sealed class TokenDroppingBehavior<TRequest, TResponse> : IPipelineBehavior<TRequest, TResponse>
         where TRequest : notnull
     {
         public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) => next();

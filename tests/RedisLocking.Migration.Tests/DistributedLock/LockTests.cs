@@ -50,7 +50,7 @@ public sealed class LockTests : IDisposable
 
         _time.Advance(TimeSpan.FromMilliseconds(1));
 
-        var exception = await Should.ThrowAsync<TimeoutException>(acquiring.WithPatience());
+        var exception = await Should.ThrowAsync<TimeoutException>(acquiring.WithTestTimeout());
         exception.Message.ShouldBe("Timed out after 5 s while waiting for lock 'report', which is held by another caller.");
     }
 
@@ -63,7 +63,7 @@ public sealed class LockTests : IDisposable
 
         _time.Advance(Timeout);
 
-        (await acquiring.WithPatience()).ShouldBeNull();
+        (await acquiring.WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class LockTests : IDisposable
 
         otherHolder.Dispose();
 
-        await (await acquiring.WithPatience()).DisposeAsync();
+        await (await acquiring.WithTestTimeout()).DisposeAsync();
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class LockTests : IDisposable
 
         await cancellation.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(acquiring.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(acquiring.WithTestTimeout());
         otherHolder.Dispose();
         _locks.Held.ShouldBeEmpty();
     }
@@ -158,7 +158,7 @@ public sealed class LockTests : IDisposable
 
         _time.Advance(Timeout);
 
-        await Should.ThrowAsync<LockDeadlockException>(direct.WithPatience());
+        await Should.ThrowAsync<LockDeadlockException>(direct.WithTestTimeout());
         await Should.ThrowAsync<TimeoutException>(adapted);
     }
 

@@ -60,7 +60,7 @@ public sealed class ReaderWriterLockTests : IDisposable
         upgrading.IsCompleted.ShouldBeFalse();
 
         await reader.DisposeAsync();
-        await upgrading.WithPatience();
+        await upgrading.WithTestTimeout();
 
         (await _cart.TryAcquireReadLockAsync()).ShouldBeNull();
         await Should.ThrowAsync<InvalidOperationException>(async () => await upgradeable.TryUpgradeToWriteLockAsync());
@@ -78,7 +78,7 @@ public sealed class ReaderWriterLockTests : IDisposable
 
         _time.Advance(Timeout);
 
-        await Should.ThrowAsync<TimeoutException>(upgrading.WithPatience());
+        await Should.ThrowAsync<TimeoutException>(upgrading.WithTestTimeout());
         upgradeable.HandleLostToken.IsCancellationRequested.ShouldBeFalse();
         await using var next = await _cart.TryAcquireReadLockAsync();
         next.ShouldNotBeNull();
@@ -91,10 +91,10 @@ public sealed class ReaderWriterLockTests : IDisposable
         var other = await _locks.ReadLock("cart").AcquireAsync(TimeSpan.Zero);
         var upgrading = other.TryUpgradeAsync(System.Threading.Timeout.InfiniteTimeSpan).AsTask();
 
-        await Should.ThrowAsync<DeadlockException>(upgradeable.UpgradeToWriteLockAsync().AsTask().WithPatience());
+        await Should.ThrowAsync<DeadlockException>(upgradeable.UpgradeToWriteLockAsync().AsTask().WithTestTimeout());
 
         await upgradeable.DisposeAsync();
-        await (await upgrading.WithPatience())!.DisposeAsync();
+        await (await upgrading.WithTestTimeout())!.DisposeAsync();
     }
 
     [Theory]
@@ -109,7 +109,7 @@ public sealed class ReaderWriterLockTests : IDisposable
 
         _locks.Lose(lost);
 
-        await token.CancelledAsync();
+        await token.WaitForCancellationAsync();
         await handle.DisposeAsync();
         _locks.Held.ShouldBeEmpty();
     }
@@ -128,7 +128,7 @@ public sealed class ReaderWriterLockTests : IDisposable
 
         _time.Advance(Timeout / 2);
 
-        await Should.ThrowAsync<TimeoutException>(acquiring.WithPatience());
+        await Should.ThrowAsync<TimeoutException>(acquiring.WithTestTimeout());
         _locks.Held.ShouldBeEmpty();
     }
 
@@ -153,7 +153,7 @@ public sealed class ReaderWriterLockTests : IDisposable
         await handle.DisposeAsync();
         await reader.DisposeAsync();
 
-        await Should.ThrowAsync<Exception>(upgrading.WithPatience());
+        await Should.ThrowAsync<Exception>(upgrading.WithTestTimeout());
         await Eventually.BecomesTrueAsync(() => _locks.Held.Count == 0, "nothing was locked");
     }
 }

@@ -46,11 +46,11 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
     public async Task RedLock_is_reacquired_after_a_rolling_restart_of_a_quorum_but_a_lease_stays_lost()
     {
         await using var servers = await ThreeServers.StartAsync();
-        var options = new RedisLockOptions { Quorum = servers.Addresses, RestartHoldOff = Expiry, Ttl = Expiry, OperationDeadline = Patience.ForCall };
+        var options = new RedisLockOptions { Quorum = servers.Addresses, RestartHoldOff = Expiry, Ttl = Expiry, OperationDeadline = TestTimeouts.ServerCall };
         await using var locks = new RedisQuorumLockProvider(options, loggerFactory: _log);
         await locks.InitializeAsync();
         await using var redLock = await AcquireAsync(locks);
-        await using var lease = await locks.Mutex("lease").AcquireAsync(Patience.ForCall);
+        await using var lease = await locks.Mutex("lease").AcquireAsync(TestTimeouts.ServerCall);
 
         foreach (var server in servers.All.Take(2))
         {
@@ -59,7 +59,7 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
             await Task.Delay(Expiry * 2);
         }
 
-        await lease.Lost.CancelledAsync();
+        await lease.Lost.WaitForCancellationAsync();
         await UntilReacquiredAsync(redLock);
     }
 
@@ -127,13 +127,13 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
 
     // The lock name is also the key prefix, so that each test has its own notification channel on the shared server.
     private RedisLockProvider CreateProvider(TimeSpan? maxHold = null) => new(
-        new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = _name, OperationDeadline = Patience.ForCall, MaxHold = maxHold },
+        new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = _name, OperationDeadline = TestTimeouts.ServerCall, MaxHold = maxHold },
         loggerFactory: _log);
 
     private async Task<IRedLock> AcquireAsync(ILockProvider locks, TimeSpan? expiry = null)
     {
         using var factory = new DistributedLockFactory(locks);
-        var redLock = await factory.CreateLockAsync(_name, expiry ?? Expiry, Patience.ForCall, TimeSpan.FromMilliseconds(100));
+        var redLock = await factory.CreateLockAsync(_name, expiry ?? Expiry, TestTimeouts.ServerCall, TimeSpan.FromMilliseconds(100));
         redLock.IsAcquired.ShouldBeTrue();
         return redLock;
     }

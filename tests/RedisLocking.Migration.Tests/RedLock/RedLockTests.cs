@@ -36,7 +36,7 @@ public sealed class RedLockTests : IDisposable
         held.Resource.ShouldBe("report");
 
         // The clock is frozen, as it might be in an application's tests.
-        var failed = await _factory.CreateLockAsync("report", Expiry).WithPatience();
+        var failed = await _factory.CreateLockAsync("report", Expiry).WithTestTimeout();
 
         GetState(failed).ShouldBe((false, RedLockStatus.Conflicted, "Acquired: 0, Conflicted: 1, Error: 0"));
         failed.LockId.ShouldNotBe(held.LockId);
@@ -58,7 +58,7 @@ public sealed class RedLockTests : IDisposable
 
         await held.DisposeAsync();
 
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         next.IsAcquired.ShouldBeTrue();
     }
 
@@ -71,7 +71,7 @@ public sealed class RedLockTests : IDisposable
 
         _time.Advance(Wait);
 
-        (await waiting.WithPatience()).Status.ShouldBe(RedLockStatus.Conflicted);
+        (await waiting.WithTestTimeout()).Status.ShouldBe(RedLockStatus.Conflicted);
     }
 
     [Theory]
@@ -86,7 +86,7 @@ public sealed class RedLockTests : IDisposable
 
         otherHolder.Dispose();
 
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         next.IsAcquired.ShouldBeTrue();
     }
 
@@ -99,7 +99,7 @@ public sealed class RedLockTests : IDisposable
 
         otherHolder.Dispose();
 
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         next.IsAcquired.ShouldBeTrue();
     }
 
@@ -112,7 +112,7 @@ public sealed class RedLockTests : IDisposable
         _time.Advance(TimeSpan.FromMilliseconds(400));
         otherHolder.Dispose();
 
-        (await waiting.WithPatience()).Status.ShouldBe(RedLockStatus.Conflicted);
+        (await waiting.WithTestTimeout()).Status.ShouldBe(RedLockStatus.Conflicted);
     }
 
     [Fact]
@@ -166,7 +166,7 @@ public sealed class RedLockTests : IDisposable
 
         _time.Advance(Retry);
 
-        await using var acquired = await waiting.WithPatience();
+        await using var acquired = await waiting.WithTestTimeout();
         acquired.IsAcquired.ShouldBeTrue();
     }
 
@@ -179,7 +179,7 @@ public sealed class RedLockTests : IDisposable
 
         await cancellation.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(waiting.WithTestTimeout());
         _locks.Held.ShouldBeEmpty();
     }
 

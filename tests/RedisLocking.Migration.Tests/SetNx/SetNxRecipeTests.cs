@@ -72,7 +72,7 @@ public sealed class SetNxRecipeTests(RedisServerFixture redis) : IAsyncDisposabl
     {
         var entered = await StartInstance(usesTogetherWith: true).TryRunAsync(_key, ShortExpiry, async lost =>
         {
-            await lost.CancelledAsync();
+            await lost.WaitForCancellationAsync();
             await Eventually.BecomesTrueAsync(() => TryRunAsync(Deployment.Old, () => Task.CompletedTask), "the original key was released");
         });
 
@@ -96,7 +96,7 @@ public sealed class SetNxRecipeTests(RedisServerFixture redis) : IAsyncDisposabl
     {
         var services = new ServiceCollection()
             .AddSingleton<IConnectionMultiplexer>(_connection)
-            .AddRedisLocking(options => options.OperationDeadline = Patience.ForCall);
+            .AddRedisLocking(options => options.OperationDeadline = TestTimeouts.ServerCall);
         if (usesTogetherWith)
             SetNxRecipes.AddBothLocks(services);
 

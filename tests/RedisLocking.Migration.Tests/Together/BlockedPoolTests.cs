@@ -20,7 +20,7 @@ public sealed class BlockedPoolTests
         await worker.SendAsync("block");
 
         (await worker.NextLineAsync()).ShouldBe("blocked");
-        var expired = await Task.WhenAll(WaitForExpiryAsync(server, "mutex"), WaitForExpiryAsync(server, "redlock:redlock")).WithPatience();
+        var expired = await Task.WhenAll(WaitForExpiryAsync(server, "mutex"), WaitForExpiryAsync(server, "redlock:redlock")).WithTestTimeout();
         Dictionary<string, long> lost = [];
         while (lost.Count < 5 && (await worker.NextLineAsync()).Split(' ') is ["lost", var name, var at])
             lost[name] = long.Parse(at, CultureInfo.InvariantCulture);

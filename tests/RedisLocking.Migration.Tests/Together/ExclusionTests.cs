@@ -62,7 +62,7 @@ public sealed class ExclusionTests(RedisServerFixture redis)
     {
         await using var server = await RedisServer.StartAsync();
         await using var inner = new RedisLockProvider(
-            new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = Patience.ForCall });
+            new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall });
         using var connection = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync(server.ConnectionString + ",syncTimeout=500,asyncTimeout=500");
         var both = inner.TogetherWith(new Medallion.Threading.Redis.RedisDistributedSynchronizationProvider(connection.GetDatabase()));
         await server.KillAsync();

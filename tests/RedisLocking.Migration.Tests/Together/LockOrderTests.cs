@@ -34,9 +34,9 @@ public sealed class LockOrderTests : IDisposable
 
         await thirdInstanceNextLease.ShouldNotBeNull().DisposeAsync();
         await thirdInstanceLease.DisposeAsync();
-        await (await newInstanceWait.WithPatience()).DisposeAsync();
+        await (await newInstanceWait.WithTestTimeout()).DisposeAsync();
         await newInstanceLease.DisposeAsync();
-        await using var lease = await joint.WithPatience();
+        await using var lease = await joint.WithTestTimeout();
         lease.Parts.Select(part => part.Name.Value).ShouldBe(["d", "a"]);
         _old.Held.Count.ShouldBe(2);
     }
@@ -48,10 +48,10 @@ public sealed class LockOrderTests : IDisposable
         var second = await HoldingFlow.StartAsync(() => _both.Mutex("b").AcquireAsync(TimeSpan.Zero));
         var older = first.Start(() => _both.Mutex("b").AcquireAsync(Timeout.InfiniteTimeSpan));
 
-        await Should.ThrowAsync<LockDeadlockException>(second.Start(() => _both.Mutex("a").AcquireAsync(Timeout.InfiniteTimeSpan)).WithPatience());
+        await Should.ThrowAsync<LockDeadlockException>(second.Start(() => _both.Mutex("a").AcquireAsync(Timeout.InfiniteTimeSpan)).WithTestTimeout());
 
         await second.DisposeAsync();
-        await using var lease = await older.WithPatience();
+        await using var lease = await older.WithTestTimeout();
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class LockOrderTests : IDisposable
         using var deadlock = _inner.Deadlock("a");
         var adapted = new DistributedSynchronizationProvider(_both).CreateLock("a");
 
-        await Should.ThrowAsync<Medallion.Threading.DeadlockException>(() => adapted.AcquireAsync(TimeSpan.FromMinutes(5)).WithPatience());
+        await Should.ThrowAsync<Medallion.Threading.DeadlockException>(() => adapted.AcquireAsync(TimeSpan.FromMinutes(5)).WithTestTimeout());
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class LockOrderTests : IDisposable
 
         await lease.DisposeAsync();
 
-        await using (await next.WithPatience())
+        await using (await next.WithTestTimeout())
             _old.Held.ShouldBeEmpty();
     }
 }

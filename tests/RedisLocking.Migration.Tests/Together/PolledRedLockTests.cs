@@ -49,7 +49,7 @@ public sealed class PolledRedLockTests : IDisposable
 
         _time.Advance(Expiry * 0.19);
 
-        await lost.CancelledAsync();
+        await lost.WaitForCancellationAsync();
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class PolledRedLockTests : IDisposable
 
         _time.Advance(Expiry / 10);
 
-        await lost.CancelledAsync();
+        await lost.WaitForCancellationAsync();
     }
 
     [Fact]
@@ -80,12 +80,12 @@ public sealed class PolledRedLockTests : IDisposable
 
         try
         {
-            await blocked.Task.WithPatience();
+            await blocked.Task.WithTestTimeout();
             _time.Advance((8 * Expiry / 10) - TimeSpan.FromTicks(1));
             lease.ThrowIfLost();
 
             _time.Advance(TimeSpan.FromTicks(1));
-            await lost.CancelledAsync();
+            await lost.WaitForCancellationAsync();
         }
         finally
         {

@@ -58,9 +58,9 @@ public sealed class SharedFlowTests : IDisposable
 
         var victim = _both.Mutex("a").AcquireAsync(Forever);
 
-        await Should.ThrowAsync<LockDeadlockException>(victim.WithPatience());
+        await Should.ThrowAsync<LockDeadlockException>(victim.WithTestTimeout());
         await second.DisposeAsync();
-        await using var lease = await older.WithPatience();
+        await using var lease = await older.WithTestTimeout();
     }
 
     [Fact]

@@ -72,7 +72,7 @@ public sealed class TogetherTests : IDisposable
 
         _time.Advance(Wait / 2);
 
-        (await acquiring.WithPatience()).ShouldBeNull();
+        (await acquiring.WithTestTimeout()).ShouldBeNull();
         AssertNothingIsHeld();
     }
 
@@ -86,7 +86,7 @@ public sealed class TogetherTests : IDisposable
 
         await cancellation.CancelAsync();
 
-        (await Should.ThrowAsync<OperationCanceledException>(acquiring.WithPatience())).CancellationToken.ShouldBe(cancellation.Token);
+        (await Should.ThrowAsync<OperationCanceledException>(acquiring.WithTestTimeout())).CancellationToken.ShouldBe(cancellation.Token);
         AssertNothingIsHeld();
     }
 
@@ -102,7 +102,7 @@ public sealed class TogetherTests : IDisposable
 
         old.Dispose();
 
-        await using var lease = await acquiring.WithPatience();
+        await using var lease = await acquiring.WithTestTimeout();
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
@@ -113,7 +113,7 @@ public sealed class TogetherTests : IDisposable
 
         _inner.Lose("a");
 
-        await lease.Lost.CancelledAsync();
+        await lease.Lost.WaitForCancellationAsync();
         await Eventually.BecomesTrueAsync(() => _old.Held.Count == 0, "the old lock was free");
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("RedisLocking lost it");
         (await lease.ReleaseAsync()).ShouldBeFalse();
@@ -126,7 +126,7 @@ public sealed class TogetherTests : IDisposable
 
         _old.Lose("a");
 
-        await lease.Lost.CancelledAsync();
+        await lease.Lost.WaitForCancellationAsync();
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("the old library lost it");
         (await lease.ReleaseAsync()).ShouldBeFalse();
         (await lease.ReleaseAsync()).ShouldBeFalse();

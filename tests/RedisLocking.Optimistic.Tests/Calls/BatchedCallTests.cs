@@ -30,7 +30,7 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
         var puts = Enumerable.Range(0, InFlight + Waiting).Select(key => _store.PutAsync($"key:{key}", key).AsTask()).ToList();
         _network.PassReplies();
 
-        var entries = await Task.WhenAll(puts).WithPatience();
+        var entries = await Task.WhenAll(puts).WithTestTimeout();
 
         (_network.ScriptCalls - before).ShouldBe(InFlight + 2, "two calls are sent immediately, and the rest are sent in two batches");
         entries.Select(entry => (entry.Key, entry.Value)).ShouldBe(Enumerable.Range(0, InFlight + Waiting).Select(key => ($"key:{key}", key)));
@@ -49,7 +49,7 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
             .Then(Op.Put($"key:{key}", key)).CommitAsync().AsTask()).ToList();
         _network.PassReplies();
 
-        await Should.ThrowAsync<Exception>(Task.WhenAll(calls)).WithPatience();
+        await Should.ThrowAsync<Exception>(Task.WhenAll(calls)).WithTestTimeout();
 
         calls[7].Exception!.InnerException.ShouldBeOfType<StoreUnavailableException>().Message.ShouldContain("store:{key:7}");
         calls[9].Exception!.InnerException.ShouldBeOfType<InvalidOperationException>().Message.ShouldContain("'key:9' is a string");
@@ -67,7 +67,7 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
             .Select(value => _store.Txn().If(Compare.Version("a").Equal(entry.Version)).Then(Op.Put("a", value)).CommitAsync().AsTask()).ToList();
         _network.PassReplies();
 
-        var results = await Task.WhenAll(puts).WithPatience();
+        var results = await Task.WhenAll(puts).WithTestTimeout();
 
         results.Count(result => result.Succeeded).ShouldBe(1);
         (await _store.GetAsync<int>("a"))!.Version.ShouldBe(entry.Version + 1);
@@ -83,8 +83,8 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
         var numbers = Enumerable.Range(0, InFlight + Waiting).Select(_ => _store.Sequence("invoice").NextAsync(3).AsTask()).ToList();
         _network.PassReplies();
 
-        await Task.WhenAll(puts).WithPatience();
-        (await Task.WhenAll(numbers).WithPatience()).SelectMany(range => range.Numbers())
+        await Task.WhenAll(puts).WithTestTimeout();
+        (await Task.WhenAll(numbers).WithTestTimeout()).SelectMany(range => range.Numbers())
             .ShouldBe(Enumerable.Range(1, 3 * (InFlight + Waiting)).Select(number => (long)number), ignoreOrder: true);
         (_network.ScriptCalls - before).ShouldBe(8 + InFlight + 2);
     }
@@ -107,10 +107,10 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
         time.Advance(TimeSpan.FromSeconds(1));
 
         foreach (var call in sent)
-            (await Should.ThrowAsync<StoreUnavailableException>(call).WithPatience()).MayHaveHappened.ShouldBeTrue();
-        await Should.ThrowAsync<StoreUnavailableException>(Task.WhenAll(large)).WithPatience();
-        await Should.ThrowAsync<OperationCanceledException>(canceled).WithPatience();
-        (await Should.ThrowAsync<StoreUnavailableException>(late).WithPatience()).MayHaveHappened.ShouldBeFalse();
+            (await Should.ThrowAsync<StoreUnavailableException>(call).WithTestTimeout()).MayHaveHappened.ShouldBeTrue();
+        await Should.ThrowAsync<StoreUnavailableException>(Task.WhenAll(large)).WithTestTimeout();
+        await Should.ThrowAsync<OperationCanceledException>(canceled).WithTestTimeout();
+        (await Should.ThrowAsync<StoreUnavailableException>(late).WithTestTimeout()).MayHaveHappened.ShouldBeFalse();
         _network.PassReplies();
 
         (await _store.GetAsync<int>("cancelled")).ShouldBeNull();

@@ -59,8 +59,8 @@ public sealed class ClusterSlotTests : IAsyncLifetime
             KeyPrefix = "slots-locks",
             OperationDeadline = TimeSpan.FromSeconds(30),
         });
-        await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var otherLease = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var otherLease = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         (await _store.Txn().If(lease.IsHeld()).Then(Op.Put("{order:42}:head", 1), Op.Put("{order:42}:line:1", 2)).CommitAsync()).Succeeded.ShouldBeTrue();
         (await _store.Group("order:42").GetVersionAsync()).ShouldBePositive();
@@ -91,9 +91,9 @@ public sealed class ClusterSlotTests : IAsyncLifetime
     {
         var sequence = _store.Sequence("moving");
         await sequence.NextAsync();
-        var slot = await _cluster.SlotOfAsync("moving");
-        var from = await _cluster.PrimaryOfAsync(slot);
-        var to = await _cluster.PrimaryOfAsync((slot + (RedisCluster.Slots / 2)) % RedisCluster.Slots);
+        var slot = await _cluster.GetSlotAsync("moving");
+        var from = await _cluster.GetPrimaryAsync(slot);
+        var to = await _cluster.GetPrimaryAsync((slot + (RedisCluster.Slots / 2)) % RedisCluster.Slots);
         to.ShouldNotBe(from);
         var before = await _cluster.CountTryAgainAsync();
 
@@ -106,8 +106,8 @@ public sealed class ClusterSlotTests : IAsyncLifetime
         await migration.MoveKeysAsync();
         await migration.FinishAsync();
 
-        (await peekTask.WithPatience()).ShouldBeInRange(2, 3);
-        (await nextTask.WithPatience()).First.ShouldBe(2);
+        (await peekTask.WithTestTimeout()).ShouldBeInRange(2, 3);
+        (await nextTask.WithTestTimeout()).First.ShouldBe(2);
     }
 
     [Fact]

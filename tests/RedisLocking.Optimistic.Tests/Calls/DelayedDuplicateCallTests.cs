@@ -18,7 +18,7 @@ public sealed class DelayedDuplicateCallTests : DedicatedRedisTestBase
             new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromSeconds(30) }));
         _otherStore = DisposeAfterTest(
             new RedisVersionedStore(new RedisStoreOptions { ConnectionString = Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) }));
-        await _store.PutAsync("seat:7", "bob").WithPatience();
+        await _store.PutAsync("seat:7", "bob").WithTestTimeout();
     }
 
     public override async ValueTask DisposeAsync()
@@ -31,10 +31,10 @@ public sealed class DelayedDuplicateCallTests : DedicatedRedisTestBase
     public async Task Delayed_duplicate_of_a_rejected_put_has_no_effect()
     {
         var first = _network.DetainNextRequestContaining("seat:7");
-        await Should.ThrowAsync<VersionConflictException>(() => _store.PutAsync("seat:7", "ann", Expected.Absent).WithPatience());
+        await Should.ThrowAsync<VersionConflictException>(() => _store.PutAsync("seat:7", "ann", Expected.Absent).WithTestTimeout());
         await _otherStore.DeleteAsync("seat:7");
 
-        await first.DeliverAsync().WithPatience();
+        await first.DeliverAsync().WithTestTimeout();
 
         (await _otherStore.GetAsync<string>("seat:7")).ShouldBeNull();
     }
@@ -43,10 +43,10 @@ public sealed class DelayedDuplicateCallTests : DedicatedRedisTestBase
     public async Task Delayed_duplicate_of_a_delete_that_found_nothing_does_not_delete_a_newer_entry()
     {
         var first = _network.DetainNextRequestContaining("seat:8");
-        await _store.DeleteAsync("seat:8").WithPatience();
+        await _store.DeleteAsync("seat:8").WithTestTimeout();
         var later = await _otherStore.PutAsync("seat:8", "ann");
 
-        await first.DeliverAsync().WithPatience();
+        await first.DeliverAsync().WithTestTimeout();
 
         (await _otherStore.GetAsync<string>("seat:8")).ShouldBe(later);
     }
@@ -56,10 +56,10 @@ public sealed class DelayedDuplicateCallTests : DedicatedRedisTestBase
     {
         var first = _network.DetainNextRequestContaining("seat:7");
         await Should.ThrowAsync<InvalidOperationException>(
-            () => _store.Txn().If(Compare.Value("seat:7").Greater(3)).Then(Op.Put("a", 1)).CommitAsync().WithPatience());
+            () => _store.Txn().If(Compare.Value("seat:7").Greater(3)).Then(Op.Put("a", 1)).CommitAsync().WithTestTimeout());
         await _otherStore.PutAsync("seat:7", 4);
 
-        await first.DeliverAsync().WithPatience();
+        await first.DeliverAsync().WithTestTimeout();
 
         (await _otherStore.GetAsync<int>("a")).ShouldBeNull();
     }
@@ -72,10 +72,10 @@ public sealed class DelayedDuplicateCallTests : DedicatedRedisTestBase
         var one = await ours.NextAsync();
         var two = await theirs.NextAsync();
         var first = _network.DetainNextRequestContaining("{invoice}");
-        (await ours.TryReturnAsync(one).WithPatience()).ShouldBeFalse();
+        (await ours.TryReturnAsync(one).WithTestTimeout()).ShouldBeFalse();
         (await theirs.TryReturnAsync(two)).ShouldBeTrue();
 
-        await first.DeliverAsync().WithPatience();
+        await first.DeliverAsync().WithTestTimeout();
 
         (await theirs.PeekAsync()).ShouldBe(2);
     }
@@ -84,12 +84,12 @@ public sealed class DelayedDuplicateCallTests : DedicatedRedisTestBase
     public async Task Delayed_duplicate_of_a_failed_compaction_does_not_trim_a_newer_history()
     {
         var first = _network.DetainNextRequestContaining("compact");
-        await Should.ThrowAsync<InvalidOperationException>(() => _store.History.CompactAsync(StoreLimits.MaxNumber).AsTask().WithPatience());
+        await Should.ThrowAsync<InvalidOperationException>(() => _store.History.CompactAsync(StoreLimits.MaxNumber).AsTask().WithTestTimeout());
         await _otherStore.History.EnableAsync(new HistoryLimits());
         var kept = await _otherStore.PutAsync("a", 1);
         await _otherStore.PutAsync("a", 2);
 
-        await first.DeliverAsync().WithPatience();
+        await first.DeliverAsync().WithTestTimeout();
 
         (await _otherStore.GetAsOfAsync<int>("a", kept.ModifyRevision)).ShouldBe(kept);
     }
@@ -99,8 +99,8 @@ public sealed class DelayedDuplicateCallTests : DedicatedRedisTestBase
     {
         await Server.CliAsync("CONFIG", "SET", "maxmemory", "1");
 
-        await Should.ThrowAsync<VersionConflictException>(() => _otherStore.PutAsync("seat:7", "ann", Expected.Absent).WithPatience());
+        await Should.ThrowAsync<VersionConflictException>(() => _otherStore.PutAsync("seat:7", "ann", Expected.Absent).WithTestTimeout());
         _network.DetainNextRequestContaining("seat:8");
-        (await Should.ThrowAsync<StoreUnavailableException>(() => _store.PutAsync("seat:8", "ann").WithPatience())).MayHaveHappened.ShouldBeTrue();
+        (await Should.ThrowAsync<StoreUnavailableException>(() => _store.PutAsync("seat:8", "ann").WithTestTimeout())).MayHaveHappened.ShouldBeTrue();
     }
 }

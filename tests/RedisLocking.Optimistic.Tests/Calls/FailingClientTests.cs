@@ -25,10 +25,10 @@ public sealed class FailingClientTests
         await using var store = new RedisVersionedStore(client, new RedisStoreOptions { OperationDeadline = TimeSpan.FromSeconds(5) });
 
         // The first call queries the server topology, and doesn't send the put if that query fails.
-        await store.PutAsync("first", 1).WithPatience();
+        await store.PutAsync("first", 1).WithTestTimeout();
         ((ResultOverrideProxy)client).Return(database);
 
-        (await Should.ThrowAsync<StoreUnavailableException>(store.PutAsync("a", 1).AsTask()).WithPatience()).MayHaveHappened.ShouldBeTrue();
+        (await Should.ThrowAsync<StoreUnavailableException>(store.PutAsync("a", 1).AsTask()).WithTestTimeout()).MayHaveHappened.ShouldBeTrue();
     }
 
     [Fact]
@@ -36,11 +36,11 @@ public sealed class FailingClientTests
     {
         await using var server = await RedisServer.StartAsync();
         var store = new RedisVersionedStore(
-            new RedisStoreOptions { ConnectionString = server.ConnectionString, OperationDeadline = Patience.ForCall });
+            new RedisStoreOptions { ConnectionString = server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall });
         var sequence = store.Sequence("invoice");
         await store.DisposeAsync();
 
-        (await Should.ThrowAsync<StoreUnavailableException>(() => sequence.NextAsync().WithPatience())).MayHaveHappened.ShouldBeFalse();
+        (await Should.ThrowAsync<StoreUnavailableException>(() => sequence.NextAsync().WithTestTimeout())).MayHaveHappened.ShouldBeFalse();
     }
 
     /// <summary>Forwards calls to a real object, except for methods with a specific return type.</summary>

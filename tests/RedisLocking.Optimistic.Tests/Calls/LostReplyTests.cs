@@ -26,9 +26,9 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
         var before = await _store.PutAsync("a", 1);
         var cut = _network.CutAfterNextRequestContaining("\"marked\"");
 
-        var after = await _store.PutAsync("a", "marked", before.Version).WithPatience();
+        var after = await _store.PutAsync("a", "marked", before.Version).WithTestTimeout();
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         after.Version.ShouldBe(before.Version + 1);
         (await _otherStore.GetAsync<string>("a")).ShouldBe(after);
     }
@@ -41,12 +41,12 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
         var cut = _network.CutAfterNextRequestContaining("off");
 
         var disabling = _store.History.DisableAsync().AsTask();
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         await _otherStore.History.EnableAsync(new HistoryLimits());
         var kept = await _otherStore.PutAsync("a", 1);
         await _otherStore.PutAsync("a", 2);
         _network.AcceptConnections();
-        await disabling.WithPatience();
+        await disabling.WithTestTimeout();
 
         (await _otherStore.GetAsOfAsync<int>("a", kept.ModifyRevision)).ShouldBe(kept);
     }
@@ -60,13 +60,13 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
         var cut = _network.CutAfterNextRequestContaining("\"marked\"");
 
         var putting = _store.PutAsync("a", "marked").AsTask();
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         var mine = (await _otherStore.GetAsync<string>("a"))!;
         mine.Value.ShouldBe("marked");
         await _otherStore.PutAsync("a", "theirs", mine.Version);
         _network.AcceptConnections();
 
-        (await putting.WithPatience()).Version.ShouldBe(mine.Version);
+        (await putting.WithTestTimeout()).Version.ShouldBe(mine.Version);
         (await _otherStore.GetAsync<string>("a"))!.Value.ShouldBe("theirs");
     }
 
@@ -82,9 +82,9 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
             attempts++;
             tx.Put("a", await tx.GetAsync<int>("a") + 1);
             tx.Put("b", "marked");
-        }).WithPatience();
+        }).WithTestTimeout();
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         attempts.ShouldBe(1);
         (await _otherStore.GetAsync<int>("a"))!.Value.ShouldBe(2);
     }
@@ -103,9 +103,9 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
         var put = Op.Put("b", "marked");
         var cut = _network.CutAfterNextRequestContaining("\"marked\"");
 
-        var result = await _store.Txn().Then(put, deepest).CommitAsync().WithPatience();
+        var result = await _store.Txn().Then(put, deepest).CommitAsync().WithTestTimeout();
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         result.Of(read)!.Value.ShouldBe("first");
         result.Of(nothing).ShouldBeNull();
         result.Of(deleted).ShouldBeTrue();
@@ -118,8 +118,8 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
         var sequence = _store.Sequence("marked-sequence");
         var cut = _network.CutAfterNextRequestContaining("marked-sequence");
 
-        (await sequence.NextAsync(5).WithPatience()).First.ShouldBe(1);
-        await cut.WithPatience();
+        (await sequence.NextAsync(5).WithTestTimeout()).First.ShouldBe(1);
+        await cut.WithTestTimeout();
         (await _otherStore.Sequence("marked-sequence").PeekAsync()).ShouldBe(6);
     }
 
@@ -131,10 +131,10 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
         var detained = _network.DetainNextRequestContaining("\"marked\"");
 
         var putting = _store.PutAsync("a", "marked").AsTask();
-        await detained.Caught.WithPatience();
-        var first = await putting.WithPatience();
+        await detained.Caught.WithTestTimeout();
+        var first = await putting.WithTestTimeout();
         await _store.PutAsync("a", "later", first.Version);
-        await detained.DeliverAsync().WithPatience();
+        await detained.DeliverAsync().WithTestTimeout();
 
         (await _otherStore.GetAsync<string>("a"))!.Value.ShouldBe("later");
     }
@@ -181,7 +181,7 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
                 await _store.RunAsync(MoveOneAsync, new StmOptions { MaxAttempts = 10_000 });
                 Interlocked.Increment(ref moved);
             }
-        }))).WithPatience();
+        }))).WithTestTimeout();
         await done.CancelAsync();
         await cutting;
 

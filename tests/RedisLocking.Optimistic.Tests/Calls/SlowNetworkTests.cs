@@ -18,7 +18,7 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
         _store = DisposeAfterTest(new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _network.Endpoint }, _time));
         _otherStore = DisposeAfterTest(
             new RedisVersionedStore(new RedisStoreOptions { ConnectionString = Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) }));
-        await _store.PutAsync("a", 1).WithPatience();
+        await _store.PutAsync("a", 1).WithTestTimeout();
     }
 
     public override async ValueTask DisposeAsync()
@@ -41,7 +41,7 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
         await Eventually.BecomesTrueAsync(() => _network.ScriptCalls > sent, "the call was sent again");
         _network.PassReplies();
 
-        (await putting.WithPatience()).ShouldBe(await _otherStore.GetAsync<int>("b"));
+        (await putting.WithTestTimeout()).ShouldBe(await _otherStore.GetAsync<int>("b"));
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
 
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", "store:sequence:{invoice}")).Number == 1, "the script has run");
         _network.PassReplies();
-        (await taking.WithPatience()).First.ShouldBe(1);
+        (await taking.WithTestTimeout()).First.ShouldBe(1);
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
 
         await WaitUntilStoredAsync("key:199");
         _network.PassReplies();
-        (await Task.WhenAll(puts).WithPatience()).ShouldAllBe(entry => entry.Version == entry.CreateRevision);
+        (await Task.WhenAll(puts).WithTestTimeout()).ShouldAllBe(entry => entry.Version == entry.CreateRevision);
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
         await using var store = new RedisVersionedStore(
             new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromMinutes(1) },
             _time);
-        await store.PutAsync("a", 2).WithPatience();
+        await store.PutAsync("a", 2).WithTestTimeout();
         _network.HoldReplies();
         Task[] ahead = [store.PutAsync("b", 1).AsTask(), store.PutAsync("c", 1).AsTask()];
         var early = store.PutAsync("key:early", 1).AsTask();
@@ -86,15 +86,15 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
         await _network.RefuseConnectionsAsync();
         var first = _network.DetainNextRequestContaining("key:early");
         _time.Advance(TimeSpan.FromSeconds(0.5));
-        await first.Caught.WithPatience();
+        await first.Caught.WithTestTimeout();
 
         _time.Advance(TimeSpan.FromSeconds(52.5));
-        (await Should.ThrowAsync<StoreUnavailableException>(_time.CreepUntilAsync(early)).WithPatience()).MayHaveHappened.ShouldBeTrue();
+        (await Should.ThrowAsync<StoreUnavailableException>(_time.AdvanceSlowlyUntilAsync(early)).WithTestTimeout()).MayHaveHappened.ShouldBeTrue();
         _network.PassReplies();
         _network.AcceptConnections();
-        var stored = await _time.CreepUntilAsync(later).WithPatience();
-        await Should.ThrowAsync<StoreUnavailableException>(Task.WhenAll(ahead)).WithPatience();
-        await first.DeliverAsync().WithPatience();
+        var stored = await _time.AdvanceSlowlyUntilAsync(later).WithTestTimeout();
+        await Should.ThrowAsync<StoreUnavailableException>(Task.WhenAll(ahead)).WithTestTimeout();
+        await first.DeliverAsync().WithTestTimeout();
 
         (await _otherStore.GetAllAsync<int>(["key:early", "key:later"])).ShouldBe([null, stored]);
     }

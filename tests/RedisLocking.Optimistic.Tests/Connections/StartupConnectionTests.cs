@@ -16,7 +16,7 @@ public sealed class StartupConnectionTests
         builder.Services.AddRedisOptimisticStore(network.Endpoint);
         using var host = builder.Build();
 
-        await host.StartAsync().WithPatience();
+        await host.StartAsync().WithTestTimeout();
 
         await Eventually.BecomesTrueAsync(() => network.Requests > 0, "the store has connected");
     }

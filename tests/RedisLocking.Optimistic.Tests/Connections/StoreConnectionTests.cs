@@ -9,12 +9,12 @@ namespace RedisLocking.Optimistic.Tests.Connections;
 [Tier.System]
 public sealed class StoreConnectionTests
 {
-    private static readonly TimeSpan LongDeadline = Patience.ForCall;
+    private static readonly TimeSpan LongDeadline = TestTimeouts.ServerCall;
 
     [Fact]
     public async Task Writers_and_watches_switch_to_the_new_primary_behind_a_single_endpoint()
     {
-        await using var redis = await RedisBehindOneName.StartAsync();
+        await using var redis = await SingleEndpointRedis.StartAsync();
         var options = new RedisStoreOptions { ConnectionString = redis.Name.Endpoint, OperationDeadline = LongDeadline };
         await using var writer = new RedisVersionedStore(options);
         await using var reader = new RedisVersionedStore(options);
@@ -22,9 +22,9 @@ public sealed class StoreConnectionTests
         var first = await writer.PutAsync("a", 1);
         await writer.PutAsync("a", 2);
         await using var watch = reader.WatchAsync<int>(KeyRange.All, first.Version).GetAsyncEnumerator();
-        (await watch.MoveNextAsync().WithPatience()).ShouldBeTrue();
+        (await watch.MoveNextAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await redis.LeaveFormerBehindAsync();
+        await redis.FailoverWithStaleReplicaAsync();
         await writer.PutAsync("a", 3);
 
         // Time out before one minute, when the client library would check the server role itself.

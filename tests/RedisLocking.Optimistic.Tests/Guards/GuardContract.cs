@@ -12,7 +12,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     [Fact]
     public async Task Guarded_write_succeeds_only_until_the_lease_is_released()
     {
-        var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         (await Store.Txn().If(lease.IsHeld()).Then(Op.Put("a", 1)).CommitAsync()).Succeeded.ShouldBeTrue();
         await lease.ReleaseAsync();
 
@@ -24,10 +24,10 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     [Fact]
     public async Task Previous_holder_fails_the_guard_after_a_local_handoff()
     {
-        var first = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        var first = await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = Mutex.AcquireAsync(TimeSpan.FromMinutes(1)).AsTask();
         await first.ReleaseAsync();
-        await using var second = await waiting.WithPatience();
+        await using var second = await waiting.WithTestTimeout();
 
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 1)).CommitAsync()).Succeeded.ShouldBeFalse();
         (await Store.Txn().If(second.IsHeld()).Then(Op.Put("a", 2)).CommitAsync()).Succeeded.ShouldBeTrue();
@@ -36,11 +36,11 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     [Fact]
     public async Task Only_the_next_holder_passes_the_guard_after_a_guarded_lease_is_released_to_a_waiter()
     {
-        var first = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        var first = await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 1)).CommitAsync()).Succeeded.ShouldBeTrue();
         var waiting = Mutex.AcquireAsync(TimeSpan.FromMinutes(1)).AsTask();
         await first.ReleaseAsync();
-        await using var second = await waiting.WithPatience();
+        await using var second = await waiting.WithTestTimeout();
 
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 2)).CommitAsync()).Succeeded.ShouldBeFalse();
         (await Store.Txn().If(second.IsHeld(), Compare.Value("a").Equal(1)).Then(Op.Put("a", 3)).CommitAsync()).Succeeded.ShouldBeTrue();
@@ -49,7 +49,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     [Fact]
     public async Task Lease_guard_works_in_a_nested_transaction()
     {
-        await using var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var nested = Op.Txn([lease.IsHeld()], [Op.Put("a", 1)]);
 
         (await Store.Txn().Then(nested).CommitAsync()).Of(nested).Succeeded.ShouldBeTrue();
@@ -61,7 +61,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     public async Task Read_and_write_leases_pass_the_guard_while_they_are_held(LockMode mode)
     {
         var distributedLock = mode == LockMode.Read ? Tested.Locks.ReadLock(Tested.LockName) : Tested.Locks.WriteLock(Tested.LockName);
-        var first = await distributedLock.AcquireAsync(TimeSpan.Zero).WithPatience();
+        var first = await distributedLock.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 1)).CommitAsync()).Succeeded.ShouldBeTrue();
 
         // A waiter changes how Redis stores the holder.
@@ -70,7 +70,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 2)).CommitAsync()).Succeeded.ShouldBeTrue();
 
         await first.ReleaseAsync();
-        await using var second = await waiting.WithPatience();
+        await using var second = await waiting.WithTestTimeout();
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 3)).CommitAsync()).Succeeded.ShouldBeFalse();
         (await Store.Txn().If(second.IsHeld(), Compare.Value("a").Equal(2)).Then(Op.Put("a", 4)).CommitAsync()).Succeeded.ShouldBeTrue();
     }
@@ -78,7 +78,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     [Fact]
     public async Task Transaction_body_that_requires_a_lease_writes_only_while_it_is_held()
     {
-        var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Store.RunAsync(async tx =>
         {
             tx.RequireHeld(lease);

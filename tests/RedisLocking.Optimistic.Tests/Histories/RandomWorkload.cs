@@ -12,7 +12,7 @@ internal static class RandomWorkload
     public static async Task<IReadOnlyList<CommittedTransaction>> RunAsync(RecordedStore store, StmIsolation isolation, int seed, int rounds)
     {
         var histories = await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker =>
-            Task.Run(() => WorkAsync(store, ManyAttempts with { Isolation = isolation }, worker, new Random((seed * Workers) + worker), rounds)))).WithPatience();
+            Task.Run(() => WorkAsync(store, ManyAttempts with { Isolation = isolation }, worker, new Random((seed * Workers) + worker), rounds)))).WithTestTimeout();
         return [.. histories.SelectMany(history => history)];
     }
 

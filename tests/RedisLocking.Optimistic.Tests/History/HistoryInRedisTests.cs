@@ -128,7 +128,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         await using var watch = await BeginWatchAsync();
         await _redis.SendAsync("DEL", "store:revision:history");
 
-        (await Should.ThrowAsync<InvalidOperationException>(() => watch.MoveNextAsync().AsTask().WithPatience()))
+        (await Should.ThrowAsync<InvalidOperationException>(() => watch.MoveNextAsync().AsTask().WithTestTimeout()))
             .Message.ShouldContain("History is not enabled");
 
         await _store.History.EnableAsync(new HistoryLimits());
@@ -143,7 +143,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         await using var watch = await BeginWatchAsync();
         await _redis.SendAsync("SET", "store:revision", "text");
 
-        (await Should.ThrowAsync<StoreUnavailableException>(() => watch.MoveNextAsync().AsTask().WithPatience()))
+        (await Should.ThrowAsync<StoreUnavailableException>(() => watch.MoveNextAsync().AsTask().WithTestTimeout()))
             .Message.ShouldContain("is not the revision of a store");
     }
 
@@ -158,9 +158,9 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         var watches = Enumerable.Range(0, 20)
             .Select(number => _store.WatchAsync<int>(KeyRange.Key(number == 10 ? "damaged" : "a"), startRevision).FirstAsync().AsTask()).ToList();
 
-        await Should.ThrowAsync<StoreUnavailableException>(() => watches[10].WithPatience());
+        await Should.ThrowAsync<StoreUnavailableException>(() => watches[10].WithTestTimeout());
         watches.RemoveAt(10);
-        (await Task.WhenAll(watches).WithPatience()).ShouldAllBe(change => change.Key == "a");
+        (await Task.WhenAll(watches).WithTestTimeout()).ShouldAllBe(change => change.Key == "a");
     }
 
     [Fact]
@@ -204,7 +204,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         var startRevision = (await _store.PutAsync("a", 1)).ModifyRevision;
         await _store.PutAsync("a", 2);
         var watch = _store.WatchAsync<int>(KeyRange.All, startRevision).GetAsyncEnumerator();
-        (await watch.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
+        (await watch.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
         return watch;
     }
 

@@ -69,7 +69,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
 
         await RestoreBackupAsync();
 
-        await Should.ThrowAsync<HistoryCompactedException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<HistoryCompactedException>(() => waiting.WithTestTimeout());
         await watch.DisposeAsync();
     }
 
@@ -103,7 +103,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         await RestoreBackupAsync();
         await _store.PutAsync("b", 1);
 
-        (await waiting.WithPatience()).ShouldBeTrue();
+        (await waiting.WithTestTimeout()).ShouldBeTrue();
         quiet.Current.Entry!.Value.ShouldBe(1);
         await quiet.DisposeAsync();
 
@@ -157,7 +157,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         var kept = await _store.PutAsync("a", 2);
 
         var exception = await Should.ThrowAsync<HistoryCompactedException>(
-            async () => await _store.WatchAsync<int>(KeyRange.All, lost.Position).FirstAsync().AsTask().WithPatience());
+            async () => await _store.WatchAsync<int>(KeyRange.All, lost.Position).FirstAsync().AsTask().WithTestTimeout());
         await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.ListChangesAsync<int>(KeyRange.All, lost.Position).ToListAsync());
 
         exception.OldestRevision.ShouldBeLessThan(kept.ModifyRevision);
@@ -171,7 +171,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         var waiting = watch.MoveNextAsync().AsTask();
         var later = _store.WatchAsync<int>(KeyRange.Key("c"), after).FirstAsync().AsTask();
         await _store.PutAsync("c", 0);
-        await later.WithPatience();
+        await later.WithTestTimeout();
         return (watch, waiting);
     }
 

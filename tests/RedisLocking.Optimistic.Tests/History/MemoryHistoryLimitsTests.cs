@@ -24,7 +24,7 @@ public sealed class MemoryHistoryLimitsTests
         (await _store.ListChangesAsync<int>(KeyRange.All, last).ToListAsync()).ShouldBeEmpty();
         var watch = _store.WatchAsync<int>(KeyRange.All, last).FirstAsync().AsTask();
         await _store.PutAsync("a", 2);
-        (await watch.WithPatience()).Entry!.Value.ShouldBe(2);
+        (await watch.WithTestTimeout()).Entry!.Value.ShouldBe(2);
     }
 
     [Fact]

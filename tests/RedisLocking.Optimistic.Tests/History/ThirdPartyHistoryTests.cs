@@ -17,7 +17,7 @@ public sealed class ThirdPartyHistoryTests
             await store.PutAsync(number % 125 == 0 ? "a" : "other", number);
 
         var listed = await store.ListChangesAsync<int>(KeyRange.Key("a"), startRevision).ToListAsync();
-        var watched = await store.WatchAsync<int>(KeyRange.Key("a"), startRevision).Take(2).ToListAsync().AsTask().WithPatience();
+        var watched = await store.WatchAsync<int>(KeyRange.Key("a"), startRevision).Take(2).ToListAsync().AsTask().WithTestTimeout();
 
         listed.Select(change => change.Entry!.Value).ShouldBe([125, 250]);
         watched.ShouldBe(listed);

@@ -26,13 +26,13 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         foreach (var quiet in (KeyRange[])[KeyRange.Key("{quiet}:a"), KeyRange.Prefix("{q"), KeyRange.Group("quiet")])
         {
             (await ListValuesAsync(quiet, startRevision)).ShouldBe([1, 2]);
-            (await Store.WatchAsync<int>(quiet, handled.Position).FirstAsync().AsTask().WithPatience()).Entry!.Value.ShouldBe(2);
+            (await Store.WatchAsync<int>(quiet, handled.Position).FirstAsync().AsTask().WithTestTimeout()).Entry!.Value.ShouldBe(2);
         }
 
         foreach (var busy in (KeyRange[])[KeyRange.Key("{busy}:a"), KeyRange.Prefix("{"), KeyRange.Group("busy"), KeyRange.All])
         {
             var exception = await Should.ThrowAsync<HistoryCompactedException>(
-                async () => await Store.WatchAsync<int>(busy, handled.Position).FirstAsync().AsTask().WithPatience());
+                async () => await Store.WatchAsync<int>(busy, handled.Position).FirstAsync().AsTask().WithTestTimeout());
             (await ListValuesAsync(busy, exception.OldestRevision)).ShouldBe([4, 5]);
         }
     }
@@ -134,7 +134,7 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
             await Store.PutAsync("busy", number);
         await Store.PutAsync("settings", 1);
 
-        (await Store.WatchAsync<int>(KeyRange.Key("settings"), startRevision).FirstAsync().AsTask().WithPatience()).Entry!.Value.ShouldBe(1);
+        (await Store.WatchAsync<int>(KeyRange.Key("settings"), startRevision).FirstAsync().AsTask().WithTestTimeout()).Entry!.Value.ShouldBe(1);
     }
 
     private async Task<List<int?>> ListValuesAsync(KeyRange range, long after) =>

@@ -146,7 +146,7 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.GetAsOfAsync<int>("quiet", quiet.ModifyRevision - 1));
 
         network.PassReplies();
-        await disabling.WithPatience();
+        await disabling.WithTestTimeout();
     }
 
     private async Task TrimBusyAsync()

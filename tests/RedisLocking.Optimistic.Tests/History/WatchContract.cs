@@ -19,7 +19,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
             await OtherStore.PutAsync("a", number);
         await OtherStore.DeleteAsync("a");
 
-        var changes = await watch.WithPatience();
+        var changes = await watch.WithTestTimeout();
 
         changes.Select(change => change.Entry?.Value).ShouldBe([.. Enumerable.Range(1, 299).Select(number => (int?)number), null]);
         changes.Select(change => change.Revision).ShouldBeInOrder();
@@ -31,9 +31,9 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         await Store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await Store.PutAsync("a", 0)).ModifyRevision;
         await Store.ChangeAllAsync([EntryChange.Put("a", 1), EntryChange.Put("b", 1)]);
-        var handled = (await TakeAsync(KeyRange.All, startRevision, 1).WithPatience())[0];
+        var handled = (await TakeAsync(KeyRange.All, startRevision, 1).WithTestTimeout())[0];
 
-        var next = await Store.WatchAsync<int>(KeyRange.All, handled.Position).FirstAsync().AsTask().WithPatience();
+        var next = await Store.WatchAsync<int>(KeyRange.All, handled.Position).FirstAsync().AsTask().WithTestTimeout();
         var listed = await Store.ListChangesAsync<int>(KeyRange.All, handled.Position).SingleAsync();
 
         new[] { handled.Key, next.Key }.ShouldBe(["a", "b"], ignoreOrder: true);
@@ -69,9 +69,9 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         foreach (var changed in (string[])["a", "ab", "{g}:a", "b", "a"])
             await OtherStore.PutAsync(changed, 1);
 
-        (await key.WithPatience()).Select(change => change.Key).ShouldBe(["a", "a"]);
-        (await prefix.WithPatience()).Select(change => change.Key).ShouldBe(["a", "ab", "a"]);
-        (await group.WithPatience()).Select(change => change.Key).ShouldBe(["{g}:a"]);
+        (await key.WithTestTimeout()).Select(change => change.Key).ShouldBe(["a", "a"]);
+        (await prefix.WithTestTimeout()).Select(change => change.Key).ShouldBe(["a", "ab", "a"]);
+        (await group.WithTestTimeout()).Select(change => change.Key).ShouldBe(["{g}:a"]);
     }
 
     [Fact]
@@ -81,12 +81,12 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         var startRevision = (await Store.PutAsync("a", 0)).ModifyRevision;
         await using var watch = Store.WatchAsync<int>(KeyRange.All, startRevision).GetAsyncEnumerator();
         await Store.PutAsync("a", 1);
-        (await watch.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
+        (await watch.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
 
         await Store.PutAsync("a", 2);
         await Store.History.CompactAsync(StoreLimits.MaxNumber);
 
-        await Should.ThrowAsync<HistoryCompactedException>(() => watch.MoveNextAsync().AsTask().WithPatience());
+        await Should.ThrowAsync<HistoryCompactedException>(() => watch.MoveNextAsync().AsTask().WithTestTimeout());
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
 
         await cancel.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => watch.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => watch.WithTestTimeout());
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         await OtherStore.ChangeAllAsync([.. keys.Select(key => EntryChange.Put(key, -1))]);
 
         foreach (var (range, after, maxCount, changes) in watches)
-            (await changes.WithPatience()).ShouldBe(all.Where(change => change.Revision > after && range.Contains(change.Key)).Take(maxCount));
+            (await changes.WithTestTimeout()).ShouldBe(all.Where(change => change.Revision > after && range.Contains(change.Key)).Take(maxCount));
     }
 
     [Fact]
@@ -164,10 +164,10 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         var other = TakeAsync(KeyRange.All, startRevision, 1);
 
         await cancel.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => canceled.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => canceled.WithTestTimeout());
         await OtherStore.PutAsync("a", 1);
 
-        (await other.WithPatience()).Single().Entry!.Value.ShouldBe(1);
+        (await other.WithTestTimeout()).Single().Entry!.Value.ShouldBe(1);
     }
 
     [Fact]
@@ -182,8 +182,8 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         var other = TakeAsync(KeyRange.All, kept, 1);
         await OtherStore.PutAsync("a", 2);
 
-        (await Should.ThrowAsync<HistoryCompactedException>(() => rejected.WithPatience())).OldestRevision.ShouldBe(kept);
-        (await other.WithPatience()).Single().Entry!.Value.ShouldBe(2);
+        (await Should.ThrowAsync<HistoryCompactedException>(() => rejected.WithTestTimeout())).OldestRevision.ShouldBe(kept);
+        (await other.WithTestTimeout()).Single().Entry!.Value.ShouldBe(2);
     }
 
     [Fact]
@@ -212,12 +212,12 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         await Store.PutAsync("a", "ten");
         await Store.PutAsync("a", 10);
 
-        var unreadable = (await Should.ThrowAsync<JsonException>(() => TakeAsync(KeyRange.All, startRevision, 1).WithPatience()))
+        var unreadable = (await Should.ThrowAsync<JsonException>(() => TakeAsync(KeyRange.All, startRevision, 1).WithTestTimeout()))
             .ShouldBeOfType<UnreadableChangeException>();
 
         unreadable.Key.ShouldBe("a");
         unreadable.Message.ShouldContain("The value of 'a' cannot be read as Int32");
-        (await Store.WatchAsync<int>(KeyRange.All, unreadable.Position).FirstAsync().AsTask().WithPatience()).Entry!.Value.ShouldBe(10);
+        (await Store.WatchAsync<int>(KeyRange.All, unreadable.Position).FirstAsync().AsTask().WithTestTimeout()).Entry!.Value.ShouldBe(10);
     }
 
     private Task<List<Change<int>>> TakeAsync(KeyRange range, long? after, int count) =>

@@ -57,7 +57,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
                 await _writer.ChangeAllAsync([EntryChange.Put(GetKey(number), Kilobyte), EntryChange.Put("other", Kilobyte)]);
             await _writer.ChangeAllAsync([.. Enumerable.Range(0, keys).Select(number => EntryChange.Put(GetKey(number), ""))]);
 
-            (await Task.WhenAll(watches).WithPatience()).Sum().ShouldBe(ranges.Length > keys ? Many * changes : changes);
+            (await Task.WhenAll(watches).WithTestTimeout()).Sum().ShouldBe(ranges.Length > keys ? Many * changes : changes);
             return _network.BytesToClient - before;
         }
     }
@@ -81,7 +81,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         await ((RedisStoreHistory)store.History).RemoveExpiredAsync(new("", _prefix, ""));
         await _writer.ChangeAllAsync([.. positions.Keys.Select(key => EntryChange.Put(key, 1))]);
 
-        (await Task.WhenAll(watches).WithPatience()).ShouldAllBe(change => change.Entry!.Value == 1);
+        (await Task.WhenAll(watches).WithTestTimeout()).ShouldAllBe(change => change.Entry!.Value == 1);
 
         // Only two calls are in flight at a time, so one call per watch would exceed the default deadline.
         _network.ScriptCalls.ShouldBeLessThan(Many / 5);
@@ -133,7 +133,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         await Eventually.BecomesTrueAsync(() => _network.ScriptCalls >= calls + 10, "the other watch has read on");
         (_network.BytesToClient - bytes).ShouldBeLessThan(500 * (_network.ScriptCalls - calls));
         await cancel.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => behind.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => behind.WithTestTimeout());
     }
 
     [Fact]
@@ -153,7 +153,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         // Allow one read after the subscription, one after its new connection, and one that might already be in flight.
         (_network.ScriptCalls - before).ShouldBeLessThanOrEqualTo(4 + (long)TimeProvider.System.GetElapsedTime(start).TotalSeconds);
         await cancel.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => idle.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => idle.WithTestTimeout());
         await Eventually.BecomesTrueAsync(
             async () => (await fixture.Server.CliAsync("PUBLISH", $"{_prefix}:revision:changed", "")).Number == 0,
             "the reader has stopped");

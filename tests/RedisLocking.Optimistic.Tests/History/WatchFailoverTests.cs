@@ -23,7 +23,7 @@ public sealed class WatchFailoverTests
         await redis.FailoverAsync(async () => await writer.PutAsync("forgotten", 0));
         await writer.PutAsync("a", 21);
 
-        (await waiting.WithPatience()).ShouldBeTrue();
+        (await waiting.WithTestTimeout()).ShouldBeTrue();
         watch.Current.Entry!.Value.ShouldBe(21);
         await WriteAndWatchAsync(22, 40);
         (await writer.ListAsync<int>(KeyRange.All)).Entries.Select(entry => entry.Key).ShouldBe(["a"]);

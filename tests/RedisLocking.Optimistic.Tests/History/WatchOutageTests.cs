@@ -33,7 +33,7 @@ public sealed class WatchOutageTests : DedicatedRedisTestBase
                 _network.DropConnections();
         }
 
-        (await watch.WithPatience()).Select(change => change.Entry!.Value).ShouldBe(Enumerable.Range(1, 200));
+        (await watch.WithTestTimeout()).Select(change => change.Entry!.Value).ShouldBe(Enumerable.Range(1, 200));
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class WatchOutageTests : DedicatedRedisTestBase
         await _writer.PutAsync("a", 1);
         await _writer.PutAsync("a", 2);
 
-        (await watch.WithPatience()).Select(change => change.Entry!.Value).ShouldBe([1, 2]);
+        (await watch.WithTestTimeout()).Select(change => change.Entry!.Value).ShouldBe([1, 2]);
     }
 
     [Fact]
@@ -55,12 +55,12 @@ public sealed class WatchOutageTests : DedicatedRedisTestBase
         var startRevision = (await _writer.PutAsync("a", 0)).ModifyRevision;
         await _writer.PutAsync("a", 1);
         await using var watch = _watcher.WatchAsync<int>(KeyRange.All, startRevision).GetAsyncEnumerator();
-        (await watch.MoveNextAsync().WithPatience()).ShouldBeTrue();
+        (await watch.MoveNextAsync().WithTestTimeout()).ShouldBeTrue();
         var waiting = watch.MoveNextAsync().AsTask();
 
         await _watcher.DisposeAsync();
 
-        await Should.ThrowAsync<ObjectDisposedException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<ObjectDisposedException>(() => waiting.WithTestTimeout());
     }
 
     [Fact]
@@ -70,13 +70,13 @@ public sealed class WatchOutageTests : DedicatedRedisTestBase
         var startRevision = (await _writer.PutAsync("a", 0)).ModifyRevision;
         await _writer.PutAsync("a", 1);
         await using var watch = _watcher.WatchAsync<int>(KeyRange.All, startRevision).GetAsyncEnumerator();
-        (await watch.MoveNextAsync().WithPatience()).ShouldBeTrue();
+        (await watch.MoveNextAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.CliAsync("CLIENT", "PAUSE", "2000");
         var waiting = watch.MoveNextAsync().AsTask();
 
         await _watcher.DisposeAsync();
 
-        await Should.ThrowAsync<ObjectDisposedException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<ObjectDisposedException>(() => waiting.WithTestTimeout());
     }
 
     private static RedisVersionedStore Open(string connection) =>

@@ -90,7 +90,7 @@ public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
                 failovers++;
                 var failed = redis.Primary;
                 await redis.FailoverAsync();
-                await redis.ReviveAsync(failed);
+                await redis.RestartAsReplicaAsync(failed);
                 clock.Start();
             }
 

@@ -12,7 +12,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     [Fact]
     public async Task Entries_bound_to_a_lease_are_absent_as_soon_as_it_is_released()
     {
-        var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Store.Txn().Then(Op.Put("{g}:a", 1, Lifetime.Of(lease)), Op.Put("{g}:b", 1, Lifetime.Of(lease)), Op.Put("{g}:c", 1)).CommitAsync();
         (await OtherStore.CountAsync(KeyRange.All)).ShouldBe(3);
         var group = OtherStore.Group("g");
@@ -29,13 +29,13 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     public async Task Watches_see_all_entries_of_a_released_lease_deleted_in_one_revision()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        await using var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var startRevision = (await Store.Txn().Then(Op.Put("a", 1, Lifetime.Of(lease)), Op.Put("b", 1, Lifetime.Of(lease))).CommitAsync()).Revision;
         var watch = OtherStore.WatchAsync<int>(KeyRange.All, startRevision).Take(2).ToListAsync().AsTask();
 
         await Tested.Administration.ForceReleaseAsync(Tested.LockName);
 
-        var changes = await watch.WithPatience();
+        var changes = await watch.WithTestTimeout();
         changes.Select(change => change.Key).ShouldBe(["a", "b"], ignoreOrder: true);
         changes.ShouldAllBe(change => change.Entry == null);
         changes.Select(change => change.Revision).Distinct().Count().ShouldBe(1);
@@ -45,12 +45,12 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     [Fact]
     public async Task Rewritten_entry_does_not_expire_with_its_previous_lease()
     {
-        var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Store.PutAsync("a", 1, Lifetime.Of(lease));
         await Store.PutAsync("b", 1, Lifetime.Of(lease));
         await Store.PutAsync("a", 2);
         await lease.ReleaseAsync();
-        await using var next = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Store.PutAsync("b", 2, Expected.Absent, Lifetime.Of(next));
 
         (await OtherStore.GetAllAsync<int>(["a", "b"])).Select(entry => entry?.Value).ShouldBe([2, 2]);
@@ -59,7 +59,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     [Fact]
     public async Task Put_bound_to_a_released_lease_throws_and_writes_nothing()
     {
-        var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await lease.ReleaseAsync();
 
         (await Should.ThrowAsync<LockLostException>(async () => await Store.Txn().Then(Op.Put("other", 1), Op.Put("a", 1, Lifetime.Of(lease))).CommitAsync()))
@@ -71,7 +71,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     [Fact]
     public async Task Released_lease_is_ignored_in_a_branch_that_is_not_executed()
     {
-        var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await lease.ReleaseAsync();
 
         var result = await Store.Txn().If(lease.IsHeld()).Then(Op.Put("a", 1, Lifetime.Of(lease))).Else(Op.Put("b", 1)).CommitAsync();
@@ -83,7 +83,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     [Fact]
     public async Task Entries_bound_to_a_detached_lease_exist_until_it_is_released()
     {
-        var handle = await (await Mutex.AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromMinutes(1));
+        var handle = await (await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(TimeSpan.FromMinutes(1));
         var detached = Tested.Locks.Attach(handle);
         await Store.PutAsync("a", 1, Lifetime.Of(detached));
         (await OtherStore.GetAsync<int>("a")).ShouldNotBeNull();
@@ -97,9 +97,9 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     [Fact]
     public async Task Entry_can_be_bound_to_one_of_multiple_lock_holders()
     {
-        var first = await Tested.Locks.ReadLock(Tested.LockName).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var first = await Tested.Locks.ReadLock(Tested.LockName).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Store.PutAsync("a", 1, Lifetime.Of(first));
-        await using var second = await Tested.Locks.ReadLock(Tested.LockName).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var second = await Tested.Locks.ReadLock(Tested.LockName).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Store.PutAsync("b", 1, Lifetime.Of(second));
         (await OtherStore.CountAsync(KeyRange.All)).ShouldBe(2);
 
@@ -111,10 +111,10 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     [Fact]
     public async Task Entries_bound_to_an_upgraded_read_lease_expire_with_the_write_lease()
     {
-        var reader = await Tested.Locks.ReadLock(Tested.LockName).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var reader = await Tested.Locks.ReadLock(Tested.LockName).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Store.PutAsync("a", 1, Lifetime.Of(reader));
 
-        var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithPatience();
+        var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
         await reader.DisposeAsync();
         (await OtherStore.GetAsync<int>("a")).ShouldNotBeNull();
 
@@ -125,9 +125,9 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     [Fact]
     public async Task Entries_bound_to_a_session_or_its_leases_expire_when_it_is_closed()
     {
-        Assert.SkipWhen(VendorProfile.Chosen == VendorProfile.EqualTags, "On a server that needs equal hash tags, no entry can end with a session.");
+        Assert.SkipWhen(VendorProfile.Selected == VendorProfile.EqualTags, "On a server that needs equal hash tags, no entry can end with a session.");
         var session = await Tested.Locks.OpenSessionAsync(TimeSpan.FromMinutes(1));
-        var lease = await session.Mutex(Tested.LockName).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await session.Mutex(Tested.LockName).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Store.PutAsync("a", 1, Lifetime.Of(session));
         await Store.PutAsync("b", 1, Lifetime.Of(lease));
         (await OtherStore.CountAsync(KeyRange.All)).ShouldBe(2);

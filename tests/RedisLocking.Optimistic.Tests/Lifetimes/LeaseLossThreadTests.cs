@@ -17,7 +17,7 @@ public sealed class LeaseLossThreadTests
         await using var store = new RedisVersionedStore(
             new RedisStoreOptions { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) },
             clock);
-        await using var lease = await locks.Mutex("node:7", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await locks.Mutex("node:7", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await store.PutAsync("a", 1, Lifetime.Of(lease));
         await server.CliAsync("DEL", "locks:{node:7}");
         network.HoldReplies();

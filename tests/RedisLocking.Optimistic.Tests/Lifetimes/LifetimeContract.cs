@@ -40,11 +40,11 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
         var first = await Store.PutAsync("a", 1, Short);
 
         // Make no other call until the watch has observed the expiration.
-        await OtherStore.WatchAsync<int>(KeyRange.Key("a"), first.ModifyRevision).FirstAsync().AsTask().WithPatience();
+        await OtherStore.WatchAsync<int>(KeyRange.Key("a"), first.ModifyRevision).FirstAsync().AsTask().WithTestTimeout();
         var again = await Store.PutAsync("a", 2, Expected.Absent, Long);
         await Store.DeleteAsync("b");
 
-        var changes = await watch.WithPatience();
+        var changes = await watch.WithTestTimeout();
         changes.Select(change => (change.Key, change.Entry?.Value)).ShouldBe([("b", 1), ("a", 1), ("a", null), ("a", 2), ("b", null)]);
         changes.Select(change => change.Revision).ShouldBe(changes.Select(change => change.Revision).Distinct().Order());
         (await Store.ListChangesAsync<int>(KeyRange.All, startRevision).ToListAsync()).ShouldBe(changes);

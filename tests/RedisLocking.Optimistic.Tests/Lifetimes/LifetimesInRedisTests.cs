@@ -76,7 +76,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
         await _store.History.EnableAsync(new HistoryLimits());
         var put = (await _store.Txn().Then([.. Enumerable.Range(0, 350).Select(number => Op.Put($"{number}", 1, Short))]).CommitAsync()).Revision;
 
-        var expirations = await _store.WatchAsync<int>(KeyRange.All, put).Take(350).ToListAsync().AsTask().WithPatience();
+        var expirations = await _store.WatchAsync<int>(KeyRange.All, put).Take(350).ToListAsync().AsTask().WithTestTimeout();
 
         expirations.Select(change => change.Key).Distinct().Count().ShouldBe(350);
     }
@@ -84,7 +84,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
     [Fact]
     public async Task Entry_expires_when_its_lock_is_deleted_in_Redis()
     {
-        await using var lease = await _locks.Mutex("worker").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await _locks.Mutex("worker").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await _store.PutAsync("a", 1, Lifetime.Of(lease));
         (await _store.GetAsync<int>("a")).ShouldNotBeNull();
 
@@ -97,7 +97,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
     [Fact]
     public async Task Reader_still_holds_the_lock_until_its_process_is_notified_of_the_upgrade()
     {
-        await using var reader = await _locks.ReadLock("worker").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var reader = await _locks.ReadLock("worker").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await _store.PutAsync("a", 1, Lifetime.Of(reader));
 
         // Simulate an upgrade that Redis has granted, but that the process hasn't accepted or abandoned yet.

@@ -21,9 +21,9 @@ public sealed class MovingSlotTests
         var kept = await store.PutAsync("kept", 1, Lifetime.Of(TimeSpan.FromHours(1)));
         await store.PutAsync("ended", 1, Lifetime.Of(TimeSpan.FromMilliseconds(20)));
         await Task.Delay(60);
-        var slot = await cluster.SlotOfAsync("lifetimes");
-        var from = await cluster.PrimaryOfAsync(slot);
-        var to = await cluster.PrimaryOfAsync((slot + (RedisCluster.Slots / 2)) % RedisCluster.Slots);
+        var slot = await cluster.GetSlotAsync("lifetimes");
+        var from = await cluster.GetPrimaryAsync(slot);
+        var to = await cluster.GetPrimaryAsync((slot + (RedisCluster.Slots / 2)) % RedisCluster.Slots);
         to.ShouldNotBe(from);
         var migration = await cluster.BeginMigrationAsync(slot, to);
 
@@ -32,7 +32,7 @@ public sealed class MovingSlotTests
         await migration.MoveKeysAsync();
         await migration.FinishAsync();
 
-        (await expired.WithPatience()).ShouldBeNull();
+        (await expired.WithTestTimeout()).ShouldBeNull();
         (await store.GetAsync<int>("kept")).ShouldBe(kept);
         (await store.PutAsync("ended", 2, Expected.Absent)).ModifyRevision.ShouldBeGreaterThan(kept.ModifyRevision);
     }

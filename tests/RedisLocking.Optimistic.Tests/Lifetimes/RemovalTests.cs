@@ -57,7 +57,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
         var kept = await _store.PutAsync("kept", 1, Long);
         await _store.PutAsync("ended", 1, Short);
         await using var watch = _store.WatchAsync<int>(KeyRange.All, kept.ModifyRevision).GetAsyncEnumerator();
-        (await watch.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
+        (await watch.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
         await _redis.SendAsync("CONFIG", "SET", "min-replicas-to-write", "1");
         var end = watch.MoveNextAsync().AsTask();
         await Task.Delay(60);
@@ -66,7 +66,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
         (await _store.ListChangesAsync<int>(KeyRange.Key("kept"), kept.ModifyRevision).ToListAsync()).ShouldBeEmpty();
 
         await _redis.SendAsync("CONFIG", "SET", "min-replicas-to-write", "0");
-        (await end.WithPatience()).ShouldBeTrue();
+        (await end.WithTestTimeout()).ShouldBeTrue();
         (watch.Current.Key, watch.Current.Entry).ShouldBe(("ended", null));
     }
 
@@ -149,7 +149,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
 
     private async Task<ILockLease> AcquireLeaseAsync(int number) =>
         await _locks.Mutex(number.ToString(CultureInfo.InvariantCulture), new LeaseOptions { Ttl = TimeSpan.FromHours(1) })
-            .AcquireAsync(TimeSpan.Zero).WithPatience();
+            .AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
     private async Task<IEnumerable<string>> ReadAsWatchAsync(long after)
     {

@@ -57,7 +57,7 @@ public sealed class SessionInSlotsTests : IAsyncLifetime
         await _redis.Primaries[0].CliAsync("DEL", inSlot);
         _redis.Proxies[0].DropConnections();
 
-        await session.Lost.CancelledAsync();
+        await session.Lost.WaitForCancellationAsync();
     }
 
     private async Task<int> CountAsync() => (await Task.WhenAll(Keys.Select(key => _store.GetAsync<int>(key).AsTask()))).Count(entry => entry is not null);

@@ -81,7 +81,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
             for (var number = 0; number < 50; number++)
                 await FirstRelease.PutAsync(_redis, $"while{number}", "1");
         });
-        await using var builder = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = network.Endpoint, OperationDeadline = Patience.ForCall });
+        await using var builder = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = network.Endpoint, OperationDeadline = TestTimeouts.ServerCall });
 
         (await builder.CountAsync(KeyRange.All)).ShouldBe(1050);
         (await _store.CountAsync(KeyRange.Prefix("while"))).ShouldBe(50);

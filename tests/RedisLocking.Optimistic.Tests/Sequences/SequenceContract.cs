@@ -87,7 +87,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
         var otherBlocks = OtherStore.Sequence("invoice").InBlocksOf(7);
         ISequence[] sequences = [Store.Sequence("invoice"), blocks, otherBlocks, blocks, otherBlocks];
 
-        var taken = (await Task.WhenAll(sequences.Select(sequence => Task.Run(() => TakeAsync(sequence)))).WithPatience()).SelectMany(batch => batch).ToList();
+        var taken = (await Task.WhenAll(sequences.Select(sequence => Task.Run(() => TakeAsync(sequence)))).WithTestTimeout()).SelectMany(batch => batch).ToList();
 
         taken.Count.ShouldBe(taken.Distinct().Count());
         taken.Max().ShouldBeLessThan(taken.Count + 57 + 1);

@@ -60,7 +60,7 @@ public abstract class AddValueContract<TFixture>(TFixture fixture) : StoreContra
         for (var round = 0; round < LongRun.Rounds; round++)
         {
             await Store.PutAsync(Key, 10);
-            await Task.WhenAll(Task.Run(() => addAsync(Store, 5)), Task.Run(() => addAsync(OtherStore, -3))).WithPatience();
+            await Task.WhenAll(Task.Run(() => addAsync(Store, 5)), Task.Run(() => addAsync(OtherStore, -3))).WithTestTimeout();
             (await Store.GetAsync<int>(Key))!.Value.ShouldBe(12);
         }
     }

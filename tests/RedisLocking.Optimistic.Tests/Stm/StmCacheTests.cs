@@ -91,7 +91,7 @@ public sealed class StmCacheTests
         const int bodies = 50;
         await AddAsync("a");
 
-        await Task.WhenAll(Enumerable.Range(0, bodies).Select(_ => Task.Run(() => AddAsync("a")))).WithPatience();
+        await Task.WhenAll(Enumerable.Range(0, bodies).Select(_ => Task.Run(() => AddAsync("a")))).WithTestTimeout();
 
         (await _entries.GetAsync<int>("a"))!.Value.ShouldBe(1 + bodies);
         _store.Conflicts.ShouldBe(0);
@@ -104,7 +104,7 @@ public sealed class StmCacheTests
         const int bodies = 150;
         await AddNumberAsync();
 
-        await Task.WhenAll(Enumerable.Range(0, bodies).Select(_ => Task.Run(AddNumberAsync))).WithPatience();
+        await Task.WhenAll(Enumerable.Range(0, bodies).Select(_ => Task.Run(AddNumberAsync))).WithTestTimeout();
 
         (await _entries.Sequence("order").PeekAsync()).ShouldBe(2 + bodies);
         _store.Conflicts.ShouldBe(0);
@@ -131,12 +131,12 @@ public sealed class StmCacheTests
         var waiting = AddAsync("a");
         _store.Gate = Task.CompletedTask;
 
-        await AddAsync("b").WithPatience();
+        await AddAsync("b").WithTestTimeout();
         waiting.IsCompleted.ShouldBeFalse();
         gate.SetResult();
 
-        (await writing.WithPatience()).ShouldBe(2);
-        (await waiting.WithPatience()).ShouldBe(3);
+        (await writing.WithTestTimeout()).ShouldBe(2);
+        (await waiting.WithTestTimeout()).ShouldBe(3);
     }
 
     [Fact]
@@ -151,9 +151,9 @@ public sealed class StmCacheTests
 
         await cancel.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
         gate.SetResult();
-        (await writing.WithPatience()).ShouldBe(2);
+        (await writing.WithTestTimeout()).ShouldBe(2);
     }
 
     private Task<int> AddAsync(params string[] keys) => _store.RunAsync(

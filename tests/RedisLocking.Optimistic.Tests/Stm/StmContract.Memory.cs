@@ -104,7 +104,7 @@ public abstract partial class StmContract<TFixture>
     public async Task Concurrent_increments_of_one_entry_through_one_store_lose_no_update()
     {
         const int workers = 50;
-        await Task.WhenAll(Enumerable.Range(0, workers).Select(_ => Task.Run(() => AddAsync("a")))).WithPatience();
+        await Task.WhenAll(Enumerable.Range(0, workers).Select(_ => Task.Run(() => AddAsync("a")))).WithTestTimeout();
 
         (await Store.GetAsync<int>("a"))!.Value.ShouldBe(workers);
     }

@@ -37,7 +37,7 @@ public abstract partial class StmContract<TFixture>
                 tx.Put(Key(number), "new");
                 return number;
             },
-            options))).WithPatience();
+            options))).WithTestTimeout();
 
         taken.Order().ShouldBe(Enumerable.Range(1, 40).Select(number => (long)number));
     }

@@ -183,7 +183,7 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
             var store = worker % 2 == 0 ? Store : OtherStore;
             for (var round = 0; round < rounds; round++)
                 await store.RunAsync(AddToBothAsync, new StmOptions { MaxAttempts = 10_000 });
-        }))).WithPatience();
+        }))).WithTestTimeout();
 
         (await Store.GetAllAsync<int>(["a", "b"])).Select(entry => entry!.Value).ShouldBe([workers * rounds, workers * rounds]);
 

@@ -19,13 +19,13 @@ public sealed class PermissionTests : IAsyncLifetime
         await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values"));
         await using var store = Open();
         await using var locks = new RedisLockProvider(
-            new RedisLockOptions { ConnectionString = _redis.Server.ConnectionString, OperationDeadline = Patience.ForCall });
-        await using var lease = await locks.Mutex("account").AcquireAsync(TimeSpan.Zero).WithPatience();
+            new RedisLockOptions { ConnectionString = _redis.Server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall });
+        await using var lease = await locks.Mutex("account").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await UseAsync(store);
         (await store.Txn().If(lease.IsHeld()).Then(Op.Put("guarded", 1)).CommitAsync()).Succeeded.ShouldBeTrue();
 
-        (await _redis.RefusedAsync("locks:", "store:")).ShouldBeEmpty();
+        (await _redis.GetDenialsAsync("locks:", "store:")).ShouldBeEmpty();
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class PermissionTests : IAsyncLifetime
         await store.DeleteAsync("settings");
         (await store.CountAsync(KeyRange.All)).ShouldBe(0);
 
-        (await _redis.RefusedAsync("store:")).ShouldBeEmpty();
+        (await _redis.GetDenialsAsync("store:")).ShouldBeEmpty();
     }
 
     [Fact]
@@ -53,13 +53,13 @@ public sealed class PermissionTests : IAsyncLifetime
 
         await _redis.AllowOnlyAsync([.. DocumentedPermissions.For("versioned values"), .. DocumentedPermissions.Row("lifetimes of versioned values")]);
         await using var locks = new RedisLockProvider(
-            new RedisLockOptions { ConnectionString = _redis.Server.ConnectionString, OperationDeadline = Patience.ForCall });
-        await using var lease = await locks.Mutex("account").AcquireAsync(TimeSpan.Zero).WithPatience();
+            new RedisLockOptions { ConnectionString = _redis.Server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall });
+        await using var lease = await locks.Mutex("account").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await store.PutAsync("settings", 1, Lifetime.Of(TimeSpan.FromMilliseconds(1)));
         await store.PutAsync("address", 1, Lifetime.Of(lease));
         await Eventually.BecomesTrueAsync(async () => await store.GetAsync<int>("settings") is null, "the entry has expired");
 
-        (await _redis.RefusedAsync("locks:", "store:")).ShouldBeEmpty();
+        (await _redis.GetDenialsAsync("locks:", "store:")).ShouldBeEmpty();
     }
 
     [Fact]
@@ -78,12 +78,12 @@ public sealed class PermissionTests : IAsyncLifetime
         await store.PutAsync("settings", 5);
         await store.PutAsync("quiet", 1);
 
-        (await store.WatchAsync<int>(KeyRange.Key("quiet"), initial.ModifyRevision).FirstAsync().AsTask().WithPatience()).Entry!.Value.ShouldBe(1);
+        (await store.WatchAsync<int>(KeyRange.Key("quiet"), initial.ModifyRevision).FirstAsync().AsTask().WithTestTimeout()).Entry!.Value.ShouldBe(1);
         (await store.GetAsOfAsync<int>("settings", DateTimeOffset.MaxValue.AddDays(-1))).ShouldNotBeNull();
         await store.History.CompactAsync(initial.ModifyRevision);
         await store.History.DisableAsync();
 
-        (await _redis.RefusedAsync("store:")).ShouldBeEmpty();
+        (await _redis.GetDenialsAsync("store:")).ShouldBeEmpty();
     }
 
     [Fact]

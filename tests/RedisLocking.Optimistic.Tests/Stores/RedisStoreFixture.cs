@@ -6,7 +6,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Optimistic.Tests.Stores;
 
 /// <summary>
-/// Provides a store on the servers of <see cref="VendorProfile.Chosen"/>. Each test class has dedicated servers, and each test has a unique key
+/// Provides a store on the servers of <see cref="VendorProfile.Selected"/>. Each test class has dedicated servers, and each test has a unique key
 /// prefix.
 /// </summary>
 public sealed class RedisStoreFixture : StoreFixture
@@ -30,9 +30,9 @@ public sealed class RedisStoreFixture : StoreFixture
         return new TestedRedisStore(server.ConnectionString, test, partition: server.Profile.HasSlots ? test : null);
     }
 
-    private sealed class Servers() : SharedServerFixture<VendorRedis>(() => VendorRedis.StartAsync(VendorProfile.Chosen))
+    private sealed class Servers() : SharedServerFixture<VendorRedis>(() => VendorRedis.StartAsync(VendorProfile.Selected))
     {
-        protected override void CheckRunningTest() => RunningTest.Needs(TestTier.Redis, "uses a Redis");
+        protected override void CheckRunningTest() => RunningTest.RequireTier(TestTier.Redis, "uses a Redis");
     }
 }
 

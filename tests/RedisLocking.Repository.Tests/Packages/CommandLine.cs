@@ -28,7 +28,7 @@ internal static class CommandLine
         foreach (var (name, value) in environment)
             start.Environment[name] = value;
 
-        RunningTest.Needs(TestTier.System, "starts a program");
+        RunningTest.RequireTier(TestTier.System, "starts a program");
         using var process = Process.Start(start)!;
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = process.StandardError.ReadToEndAsync();

@@ -31,11 +31,11 @@ public sealed class MeteredWatchTests
         await store.PutAsync("b", "");
         others.Dispose();
 
-        (await waiting.WithPatience()).ShouldBeTrue();
+        (await waiting.WithTestTimeout()).ShouldBeTrue();
         pages.Current.Changes.Select(change => change.Key).ShouldBe(["a", "b"]);
         var all = memory.ReserveMessageAsync(context, Limit, CancellationToken.None).AsTask();
         all.IsCompleted.ShouldBeFalse();
         await pages.DisposeAsync();
-        (await all.WithPatience()).Dispose();
+        (await all.WithTestTimeout()).Dispose();
     }
 }

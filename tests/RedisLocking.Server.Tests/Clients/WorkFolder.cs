@@ -25,7 +25,7 @@ internal sealed class WorkFolder : IDisposable
         start.Environment["KIOTA_CLI_TELEMETRY_OPTOUT"] = "1";
         start.Environment["KIOTA_OFFLINE_ENABLED"] = "true"; // Disables the update check.
 
-        RunningTest.Needs(TestTier.System, "starts a program");
+        RunningTest.RequireTier(TestTier.System, "starts a program");
         using var process = Process.Start(start)!;
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = process.StandardError.ReadToEndAsync();

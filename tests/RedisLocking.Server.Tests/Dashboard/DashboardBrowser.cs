@@ -15,7 +15,7 @@ public sealed class DashboardBrowser : IAsyncDisposable
     /// <summary>Opens the dashboard, runs an action, and then asserts that the page reported no errors.</summary>
     internal async Task VisitAsync(DashboardService service, Func<DashboardPage, Task> visit, string address = "", BrowserNewContextOptions? options = null)
     {
-        RunningTest.Needs(TestTier.System, "uses a browser");
+        RunningTest.RequireTier(TestTier.System, "uses a browser");
         Assertions.SetDefaultExpectTimeout(TimeoutMilliseconds);
         options ??= new();
         options.BaseURL = service.Address.ToString();

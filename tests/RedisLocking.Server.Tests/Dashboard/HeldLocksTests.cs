@@ -56,7 +56,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
             await Expect(left).Not.ToHaveTextAsync(first!);
 
             // A short lease can expire before a busy browser shows it, so reacquire the lock until it's visible.
-            await Eventually.BecomesTrueAsync(AcquireAndCheckAsync, "the short lease is shown", Patience.ForWork);
+            await Eventually.BecomesTrueAsync(AcquireAndCheckAsync, "the short lease is shown", TestTimeouts.LongOperation);
             await Expect(page.Row("short")).ToHaveCountAsync(0);
 
             async Task<bool> AcquireAndCheckAsync()

@@ -142,17 +142,17 @@ public sealed class CampaignTests(RedisServerFixture redis)
     {
         var prefix = Guid.NewGuid().ToString("N");
         await using var locks = new RedisLockProvider(
-            new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = Patience.ForCall });
+            new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = TestTimeouts.ServerCall });
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
-        var leadership = await locks.Election("billing").CampaignAsync("application").WithPatience();
+        var leadership = await locks.Election("billing").CampaignAsync("application").WithTestTimeout();
         var waiting = service.Http.PostAsync("/v1/elections/billing", new { value = "client", wait = "50s" });
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/billing"))["waiters"] == "1", "the client waits");
 
         (await service.Http.GetAsync("/v1/elections/billing"))["value"].ShouldBe("application");
-        await leadership.ResignAsync().WithPatience();
+        await leadership.ResignAsync().WithTestTimeout();
         var elected = await waiting;
 
-        var leader = (await locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldNotBeNull();
+        var leader = (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull();
         (leader.Value, leader.FencingToken.Value).ShouldBe(("client", elected.Token));
     }
 

@@ -75,7 +75,7 @@ public sealed class ObservingTests(RedisServerFixture redis)
 
         await using var again = await service.Http.ObserveAsync("billing");
         (await NextAsync(again)).ShouldBeNull();
-        await service.StopAsync().WithPatience();
+        await service.StopAsync().WithTestTimeout();
         (await again.NextAsync()).ShouldBeNull();
     }
 

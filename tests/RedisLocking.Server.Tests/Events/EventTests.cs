@@ -45,7 +45,7 @@ public sealed class EventTests(RedisServerFixture redis)
     {
         var prefix = Guid.NewGuid().ToString("N");
         await using var locks = new RedisLockProvider(
-            new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = Patience.ForCall });
+            new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = TestTimeouts.ServerCall });
         await using var before = await locks.Mutex("before").AcquireAsync(TimeSpan.Zero);
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var events = await service.Http.ListenAsync();
@@ -195,7 +195,7 @@ public sealed class EventTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync();
         await using var events = await service.Http.ListenAsync();
 
-        await service.StopAsync().WithPatience();
+        await service.StopAsync().WithTestTimeout();
 
         (await events.NextAsync()).ShouldBeNull();
     }

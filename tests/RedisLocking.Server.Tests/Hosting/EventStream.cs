@@ -27,7 +27,7 @@ internal sealed class EventStream : IAsyncDisposable
     public async Task<(string Type, JsonElement Data)?> NextAsync()
     {
         var next = _events.MoveNextAsync().AsTask();
-        return await next.WithPatience() ? (_events.Current.EventType, JsonSerializer.Deserialize<JsonElement>(_events.Current.Data)) : null;
+        return await next.WithTestTimeout() ? (_events.Current.EventType, JsonSerializer.Deserialize<JsonElement>(_events.Current.Data)) : null;
     }
 
     /// <summary>Returns the type and lock name of each of the next events.</summary>

@@ -8,7 +8,7 @@ namespace RedisLocking.Server.Tests.Hosting;
 /// <summary>Calls the service with plain HTTP and JSON.</summary>
 internal sealed class ServiceClient(Uri address, string? key = null) : IDisposable
 {
-    private readonly HttpClient _http = new(new SocketsHttpHandler { MaxConnectionsPerServer = 2_000 }) { BaseAddress = address, Timeout = Patience.ForWork };
+    private readonly HttpClient _http = new(new SocketsHttpHandler { MaxConnectionsPerServer = 2_000 }) { BaseAddress = address, Timeout = TestTimeouts.LongOperation };
 
     /// <summary>Creates a client for the same service that sends an API key.</summary>
     public ServiceClient With(string apiKey) => new(address, apiKey);
@@ -40,8 +40,8 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
             request.Headers.Authorization = new("Bearer", key);
         foreach (var (name, value) in headers ?? [])
             request.Headers.TryAddWithoutValidation(name, value);
-        using var response = await _http.SendAsync(request, cancellationToken).WithPatience();
-        var text = await response.Content.ReadAsStringAsync(cancellationToken).WithPatience();
+        using var response = await _http.SendAsync(request, cancellationToken).WithTestTimeout();
+        var text = await response.Content.ReadAsStringAsync(cancellationToken).WithTestTimeout();
         return new ServiceResponse(
             response.StatusCode,
             text.StartsWith('{') ? JsonSerializer.Deserialize<JsonElement>(text) : default,
@@ -70,7 +70,7 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
             request.Headers.Authorization = new("Bearer", key);
         if (lastId is not null)
             request.Headers.TryAddWithoutValidation("Last-Event-ID", lastId);
-        var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead).WithPatience();
+        var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead).WithTestTimeout();
         response.StatusCode.ShouldBe(HttpStatusCode.OK);
         response.Content.Headers.ContentType!.MediaType.ShouldBe("text/event-stream");
         return await EventStream.OpenAsync(response);

@@ -20,7 +20,7 @@ internal sealed class StalledClient : IDisposable
         string[] lines = [$"{request} HTTP/1.1", "Host: localhost", .. headers, "", ""];
         var stream = stalled._client.GetStream();
         await stream.WriteAsync(Encoding.ASCII.GetBytes(string.Join("\r\n", lines)));
-        await stream.ReadExactlyAsync(new byte[1]).AsTask().WithPatience();
+        await stream.ReadExactlyAsync(new byte[1]).AsTask().WithTestTimeout();
         return stalled;
     }
 

@@ -47,7 +47,7 @@ internal sealed class TestService : IAsyncDisposable
         var app = LockService.Create(
             ["--environment", environment, "--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Default=None", .. settings.Select(setting => $"--{setting}")],
             replace);
-        await app.StartAsync().WithPatience();
+        await app.StartAsync().WithTestTimeout();
         return new TestService(app);
     }
 

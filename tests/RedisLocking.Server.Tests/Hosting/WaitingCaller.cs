@@ -13,7 +13,7 @@ internal sealed class WaitingCaller : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => _waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => _waiting.WithTestTimeout());
         _stop.Dispose();
     }
 

@@ -42,7 +42,7 @@ public sealed class LateRecordTests : DedicatedRedisTestBase
 
         (await BeginAsync(_request)).ShouldBeNull();
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         (await BeginAsync(_other)).ShouldBe(_request.StartValue);
     }
 
@@ -51,7 +51,7 @@ public sealed class LateRecordTests : DedicatedRedisTestBase
     {
         await BeginAsync(_request);
         var first = _network.DetainNextRequestContaining(Key);
-        await _records.RemoveAsync(_request).WithPatience();
+        await _records.RemoveAsync(_request).WithTestTimeout();
         (await BeginAsync(_other)).ShouldBeNull();
 
         (await RecordAfterAsync(first)).ShouldBe(_other.StartValue);
@@ -62,7 +62,7 @@ public sealed class LateRecordTests : DedicatedRedisTestBase
     {
         var first = _network.DetainNextRequestContaining(Key);
         await BeginAsync(_request);
-        await _records.RemoveAsync(_request).WithPatience();
+        await _records.RemoveAsync(_request).WithTestTimeout();
 
         (await RecordAfterAsync(first)).ShouldBeNull();
     }
@@ -72,8 +72,8 @@ public sealed class LateRecordTests : DedicatedRedisTestBase
     {
         await BeginAsync(_request);
         var first = _network.DetainNextRequestContaining(Key);
-        await _records.FinishAsync(_request, [3], Hour).WithPatience();
-        await _records.RemoveAsync(_request).WithPatience();
+        await _records.FinishAsync(_request, [3], Hour).WithTestTimeout();
+        await _records.RemoveAsync(_request).WithTestTimeout();
 
         (await RecordAfterAsync(first)).ShouldBeNull();
     }
@@ -84,7 +84,7 @@ public sealed class LateRecordTests : DedicatedRedisTestBase
         await BeginAsync(_other);
         var first = _network.DetainNextRequestContaining(Key);
         (await BeginAsync(_request)).ShouldBe(_other.StartValue);
-        await _records.RemoveAsync(_other).WithPatience();
+        await _records.RemoveAsync(_other).WithTestTimeout();
 
         (await RecordAfterAsync(first)).ShouldBeNull();
     }
@@ -93,16 +93,16 @@ public sealed class LateRecordTests : DedicatedRedisTestBase
     public async Task Removed_record_leaves_no_key_when_no_call_was_retried()
     {
         await BeginAsync(_request);
-        await _records.RemoveAsync(_request).WithPatience();
+        await _records.RemoveAsync(_request).WithTestTimeout();
 
         (await Server.CliAsync("DBSIZE")).Number.ShouldBe(0);
     }
 
-    private Task<byte[]?> BeginAsync(RecordEntry note) => _records.BeginAsync(note, Hour, CancellationToken.None).WithPatience();
+    private Task<byte[]?> BeginAsync(RecordEntry note) => _records.BeginAsync(note, Hour, CancellationToken.None).WithTestTimeout();
 
     private async Task<byte[]?> RecordAfterAsync(DetainedRequest late)
     {
-        await late.DeliverAsync().WithPatience();
-        return await _records.FindAsync(Key, CancellationToken.None).WithPatience();
+        await late.DeliverAsync().WithTestTimeout();
+        return await _records.FindAsync(Key, CancellationToken.None).WithTestTimeout();
     }
 }

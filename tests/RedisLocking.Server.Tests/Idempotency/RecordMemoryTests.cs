@@ -86,7 +86,7 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
     {
         var keys = Enumerable.Range(0, 5_000).Select(number => $"request {number}").ToList();
         foreach (var chunk in keys.Chunk(100))
-            await Task.WhenAll(chunk.Select(key => Records.MarkAsync(key, RecordTimes.Retention, CancellationToken.None))).WithPatience();
+            await Task.WhenAll(chunk.Select(key => Records.MarkAsync(key, RecordTimes.Retention, CancellationToken.None))).WithTestTimeout();
 
         var sets = await KeysAsync("marks1");
         (await Task.WhenAll(sets.Select(set => _redis.GetDatabase().SortedSetLengthAsync(set)))).Max().ShouldBe(128);

@@ -27,7 +27,7 @@ public sealed class AbortedReleaseTests(RedisServerFixture redis)
             records.BeforeMark = null;
             var aborted = service.Services.GetRequiredService<IHttpContextAccessor>().HttpContext!.RequestAborted;
             await disconnect.CancelAsync();
-            await aborted.CancelledAsync();
+            await aborted.WaitForCancellationAsync();
         };
 
         var path = operation == "release" ? acquired.Lease : "/v1/request";

@@ -39,7 +39,7 @@ public sealed class MemoryBudgetTests : IDisposable
         _log.CountEvent(DisconnectedEventId).ShouldBe(1);
 
         slow.Dispose();
-        (await queued.WithPatience()).Dispose();
+        (await queued.WithTestTimeout()).Dispose();
     }
 
     [Fact]

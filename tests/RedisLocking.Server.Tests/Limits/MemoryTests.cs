@@ -26,7 +26,7 @@ public sealed class MemoryTests
         rejected.Status.ShouldBe(StatusCodes.Status429TooManyRequests);
         waiting.ShouldAllBe(task => !task.IsCompleted);
         first.Dispose();
-        await Task.WhenAll(waiting.Take(8)).WithPatience();
+        await Task.WhenAll(waiting.Take(8)).WithTestTimeout();
         waiting.Skip(8).ShouldAllBe(task => !task.IsCompleted);
     }
 

@@ -115,7 +115,7 @@ public sealed class SlowClientTests : IAsyncLifetime
     {
         queued.IsCompleted.ShouldBeFalse();
         _time.Advance(MemoryBudget.MaxTransferTime);
-        (await queued.WithPatience()).Dispose();
+        (await queued.WithTestTimeout()).Dispose();
     }
 
     private Task AdvanceUntilAsync(Func<bool> condition)

@@ -60,7 +60,7 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
         await UntilWaitingAsync();
 
         var memory = _service.Services.GetRequiredService<BodyMemory>();
-        using var wholeBudget = await memory.ReserveBodyAsync(new DefaultHttpContext(), BodyBudget).WithPatience();
+        using var wholeBudget = await memory.ReserveBodyAsync(new DefaultHttpContext(), BodyBudget).WithTestTimeout();
 
         candidate.IsCompleted.ShouldBeFalse();
         await _service.Http.DeleteAsync(leader.Lease);

@@ -17,15 +17,15 @@ public sealed class ProxyTests
     {
         await using var service = await TestService.StartAsync();
         using var connection = new TcpClient();
-        await connection.ConnectAsync(service.Address.Host, service.Address.Port).WithPatience();
+        await connection.ConnectAsync(service.Address.Host, service.Address.Port).WithTestTimeout();
 
         await connection.GetStream()
             .WriteAsync(Encoding.ASCII.GetBytes($"POST {target} HTTP/1.1\r\nHost: locks.example\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"))
             .AsTask()
-            .WithPatience();
+            .WithTestTimeout();
 
         using var reader = new StreamReader(connection.GetStream());
-        (await reader.ReadLineAsync().WithPatience()).ShouldBe("HTTP/1.1 201 Created");
+        (await reader.ReadLineAsync().WithTestTimeout()).ShouldBe("HTTP/1.1 201 Created");
         (await service.Http.GetAsync("/v1/locks/a%2Fb"))["name"].ShouldBe("a/b");
     }
 

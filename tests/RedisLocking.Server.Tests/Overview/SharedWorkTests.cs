@@ -31,7 +31,7 @@ public sealed class SharedWorkTests
         var one = _work.EnsureFreshAsync();
         var other = _work.EnsureFreshAsync(isUrgent: true);
         await CompleteRunAsync(1);
-        await Task.WhenAll(one, other).WithPatience();
+        await Task.WhenAll(one, other).WithTestTimeout();
         _runs.Count.ShouldBe(1);
     }
 
@@ -42,19 +42,19 @@ public sealed class SharedWorkTests
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the run has started");
         _time.Advance(TimeSpan.FromSeconds(3));
         await CompleteRunAsync(1);
-        await first.WithPatience();
+        await first.WithTestTimeout();
 
         _time.Advance(TimeSpan.FromSeconds(29));
-        await _work.EnsureFreshAsync().WithPatience();
+        await _work.EnsureFreshAsync().WithTestTimeout();
         _runs.Count.ShouldBe(1);
 
         _time.Advance(TimeSpan.FromSeconds(1));
         var second = _work.EnsureFreshAsync();
         await CompleteRunAsync(2);
-        await second.WithPatience();
+        await second.WithTestTimeout();
         var urgent = _work.EnsureFreshAsync(isUrgent: true);
         await CompleteRunAsync(3);
-        await urgent.WithPatience();
+        await urgent.WithTestTimeout();
     }
 
     [Fact]
@@ -63,11 +63,11 @@ public sealed class SharedWorkTests
         var first = _work.EnsureFreshAsync();
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the run has started");
         _runs.Last().SetException(new InvalidOperationException("no answer"));
-        await Should.ThrowAsync<InvalidOperationException>(() => first.WithPatience());
+        await Should.ThrowAsync<InvalidOperationException>(() => first.WithTestTimeout());
 
         var second = _work.EnsureFreshAsync();
         await CompleteRunAsync(2);
-        await second.WithPatience();
+        await second.WithTestTimeout();
     }
 
     private async Task CompleteRunAsync(int number)

@@ -93,7 +93,7 @@ public sealed class FullRedisTests
             [$"Redis:ConnectionString={cluster.ConnectionString}", "Store:MemoryLimit=10mb", .. TestService.LongDeadlines]);
         (await service.CreateAsync("old")).Status.ShouldBe(HttpStatusCode.Created);
 
-        await (await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("large"))).CliAsync("SETRANGE", "large", "12000000", "x");
+        await (await cluster.GetPrimaryAsync(await cluster.GetSlotAsync("large"))).CliAsync("SETRANGE", "large", "12000000", "x");
 
         await WaitUntilRejectedAsync(service);
         (await service.RemoveAsync("old")).Status.ShouldBe(HttpStatusCode.NoContent);

@@ -115,7 +115,7 @@ public sealed class LockReserveTests : IDisposable
     private static async Task ShouldBeRejectedAsync(Task writing, int status) => (await Should.ThrowAsync<ProblemException>(writing)).Status.ShouldBe(status);
 
     private async Task WriteAsync(long bytes, bool isIndex = false) =>
-        (await _reserve.AdmitAsync(new Growth(bytes, isIndex), CancellationToken.None).WithPatience()).ShouldNotBeNull().Dispose();
+        (await _reserve.AdmitAsync(new Growth(bytes, isIndex), CancellationToken.None).WithTestTimeout()).ShouldNotBeNull().Dispose();
 
     private async Task<IReadOnlyList<ServerMemory>> ReadAsync(CancellationToken cancellationToken)
     {

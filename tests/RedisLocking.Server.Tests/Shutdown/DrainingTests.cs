@@ -20,7 +20,7 @@ public sealed class DrainingTests(RedisServerFixture redis)
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/readyz")).Status == HttpStatusCode.ServiceUnavailable, "it is not ready");
         (await service.Http.GetAsync("/healthz")).Status.ShouldBe(HttpStatusCode.OK);
         (await service.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
-        await stopping.WithPatience();
+        await stopping.WithTestTimeout();
     }
 
     [Theory]
@@ -72,7 +72,7 @@ public sealed class DrainingTests(RedisServerFixture redis)
         var waiting = firstInstance.Http.PostAsync("/v1/locks/a", new { wait = "55s" });
         await Eventually.BecomesTrueAsync(async () => (await secondInstance.Http.GetAsync("/v1/locks/a"))["waiters"] == "1", "the request waits");
 
-        await firstInstance.StopAsync().WithPatience();
+        await firstInstance.StopAsync().WithTestTimeout();
 
         (await waiting).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
         (await waiting).Headers["Retry-After"].ShouldBe("1");
@@ -91,7 +91,7 @@ public sealed class DrainingTests(RedisServerFixture redis)
         await using var secondInstance = await TestService.StartAsync(redis.Server, prefix);
         var acquired = await firstInstance.Http.PostAsync("/v1/locks/a");
 
-        await firstInstance.StopAsync().WithPatience();
+        await firstInstance.StopAsync().WithTestTimeout();
 
         (await secondInstance.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Conflict);
         (await secondInstance.Http.PutAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.OK);

@@ -15,16 +15,16 @@ public sealed class ManagedRedisTests
     [Tier.System]
     public async Task Leases_and_events_keep_working_after_a_failover_behind_one_endpoint()
     {
-        await using var redis = await RedisBehindOneName.StartAsync();
+        await using var redis = await SingleEndpointRedis.StartAsync();
         await using var service = await TestService.StartAsync([$"Redis:ConnectionString={redis.Name.Endpoint}", .. TestService.LongDeadlines]);
         var acquired = await service.Http.PostAsync("/v1/locks/held", new { ttl = "10m" });
         await service.Http.PutAsync("/v1/kv/a", 1);
 
-        await redis.LeaveFormerBehindAsync();
+        await redis.FailoverWithStaleReplicaAsync();
 
         (await service.Http.GetAsync("/readyz")).Status.ShouldBe(HttpStatusCode.OK);
         await Eventually.BecomesTrueAsync(
-            async () => (await redis.Next.CliAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 1,
+            async () => (await redis.InitialReplica.CliAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 1,
             "it listens to other replicas on the new primary, without a request");
         await ShouldServeAsync(service, acquired);
     }

@@ -28,7 +28,7 @@ public sealed class PermissionTests
         await using var events = await other.Http.ListenAsync();
 
         var acquired = await service.Http.PostAsync("/v1/locks/order:1", new { owner = "job-7" }, ("Idempotency-Key", "once"));
-        acquired.Status.ShouldBe(HttpStatusCode.Created, string.Join('\n', await redis.RefusedAsync("locks:", "store:")));
+        acquired.Status.ShouldBe(HttpStatusCode.Created, string.Join('\n', await redis.GetDenialsAsync("locks:", "store:")));
         (await service.Http.DeleteAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
         (await service.Http.DeleteAsync("/v1/request", ("Idempotency-Key", "never-sent"))).Status.ShouldBe(HttpStatusCode.NoContent);
         (await service.Http.PutAsync("/v1/kv/settings", new { limit = 3 }, ("If-None-Match", "*"))).Status.ShouldBe(HttpStatusCode.Created);
@@ -46,7 +46,7 @@ public sealed class PermissionTests
         (await service.Http.DeleteAsync("/v1/changes?before=end")).Status.ShouldBe(HttpStatusCode.NoContent);
 
         (await events.NextAsync(2)).ShouldBe(["granted order:1", "released order:1"]);
-        (await redis.RefusedAsync("locks:", "store:")).ShouldBeEmpty();
+        (await redis.GetDenialsAsync("locks:", "store:")).ShouldBeEmpty();
     }
 
     [Theory]

@@ -36,7 +36,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         var receiver = new OtlpReceiver(builder.Build());
-        await receiver._app.StartAsync().WithPatience();
+        await receiver._app.StartAsync().WithTestTimeout();
         return receiver;
     }
 

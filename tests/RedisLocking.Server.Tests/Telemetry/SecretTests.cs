@@ -26,7 +26,7 @@ public sealed class SecretTests
         {
             using var recorded = new RecordedLog();
             app.Services.GetRequiredService<ILoggerFactory>().AddProvider(recorded);
-            await app.StartAsync().WithPatience();
+            await app.StartAsync().WithTestTimeout();
             using var open = new ServiceClient(new Uri(app.Urls.First()));
             using var client = open.With(key.Key);
             var acquired = await client.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "key-of-mine"));
@@ -35,7 +35,7 @@ public sealed class SecretTests
             await client.DeleteAsync("/v1/locks/a");
             await client.DeleteAsync(acquired.Lease);
 
-            await app.StopAsync().WithPatience();
+            await app.StopAsync().WithTestTimeout();
 
             recorded.Lines.ShouldContain(line => line.Contains("force-released lock 'a'", StringComparison.Ordinal));
             recorded.Lines.ShouldContain(line => line.Contains("RequestPath:/v1/leases/*", StringComparison.Ordinal));

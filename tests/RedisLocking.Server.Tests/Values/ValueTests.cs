@@ -77,7 +77,7 @@ public sealed class ValueTests(RedisServerFixture redis)
                 else
                     written.Status.ShouldBe(HttpStatusCode.PreconditionFailed);
             }
-        }))).WithPatience();
+        }))).WithTestTimeout();
 
         (await service.Http.GetAsync("/v1/kv/counter")).Text.ShouldBe("80");
     }

@@ -44,7 +44,7 @@ internal static class ApplicationRuns
         {
             Compile(application).Emit(Path.Combine(folder, $"{application.Name}.dll")).Success.ShouldBeTrue();
             File.Copy(Path.ChangeExtension(Tests.Location, "runtimeconfig.json"), Path.Combine(folder, $"{application.Name}.runtimeconfig.json"));
-            var paths = LibrariesOf(application).Select(library => library.FilePath!);
+            var paths = GetLibraries(application).Select(library => library.FilePath!);
             foreach (var path in paths.Where(path => path.StartsWith(AppContext.BaseDirectory, StringComparison.Ordinal)))
                 File.CreateSymbolicLink(Path.Combine(folder, Path.GetFileName(path)), path);
 
@@ -73,19 +73,19 @@ internal static class ApplicationRuns
         result.ShouldContain(remedy);
     }
 
-    public static async Task ShouldRefuseTheRequestAsync(this Application application, string remedy)
+    public static async Task ShouldFailTheRequestAsync(this Application application, string remedy)
     {
         var log = await application.RunAsync();
         log.ShouldEndWith("first: 500, duplicate: 0, runs: 0");
         log.ShouldContain(remedy);
     }
 
-    private static IEnumerable<PortableExecutableReference> LibrariesOf(Application application) =>
+    private static IEnumerable<PortableExecutableReference> GetLibraries(Application application) =>
         Libraries.Where(library => Path.GetFileNameWithoutExtension(library.FilePath) != application.Without);
 
     private static CSharpCompilation Compile(Application application)
     {
-        var compilation = CSharpCompilation.Create(application.Name, [CSharpSyntaxTree.ParseText(application.Source)], LibrariesOf(application));
+        var compilation = CSharpCompilation.Create(application.Name, [CSharpSyntaxTree.ParseText(application.Source)], GetLibraries(application));
         compilation.GetDiagnostics().Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error).ShouldBeEmpty();
         return compilation;
     }

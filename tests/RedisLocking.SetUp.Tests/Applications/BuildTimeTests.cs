@@ -9,11 +9,11 @@ public sealed class BuildTimeTests
     [Theory]
     [InlineData(".AddRedisLocking()", "")]
     [InlineData(".AddRedisLocking((string)null)", "app.UseIdempotency().UseLocking();")]
-    public async Task It_needs_no_Redis(string provider, string pipeline) =>
+    public async Task Build_time_document_generation_does_not_require_Redis(string provider, string pipeline) =>
         (await new Application(".AddEndpointLocking()", pipeline + Endpoints) { Provider = provider, Name = "GetDocument.Insider" }.RunAsync())
             .ShouldStartWith("first: 200");
 
     [Fact]
-    public Task The_application_itself_does() =>
+    public Task Normal_startup_fails_if_Redis_is_not_configured() =>
         new Application(".AddEndpointLocking()", Endpoints) { Provider = ".AddRedisLocking()" }.ShouldNotStartAsync("RedisLocking has no Redis");
 }

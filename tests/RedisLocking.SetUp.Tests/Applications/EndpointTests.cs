@@ -24,7 +24,7 @@ public sealed class EndpointTests
 
     [Theory]
     [MemberData(nameof(Endpoints))]
-    public async Task With_only_the_provider_the_compiler_warns_and_the_start_fails(string endpoint)
+    public async Task Analyzer_warns_and_startup_fails_if_only_the_provider_is_registered(string endpoint)
     {
         var application = new Application(Pipeline: endpoint);
 
@@ -34,14 +34,14 @@ public sealed class EndpointTests
 
     [Theory]
     [MemberData(nameof(Endpoints))]
-    public Task The_line_of_the_remedy_is_enough(string endpoint) => new Application(".AddEndpointLocking()", endpoint).ShouldBeLockedAsync();
+    public Task AddEndpointLocking_is_sufficient_to_protect_an_endpoint(string endpoint) => new Application(".AddEndpointLocking()", endpoint).ShouldBeLockedAsync();
 
     [Fact]
-    public Task Idempotent_in_an_application_that_has_only_locks_stops_the_start() =>
+    public Task Startup_fails_for_an_idempotent_endpoint_if_only_AddLocking_is_called() =>
         new Application(".AddLocking()", $"app.UseLocking(); {Idempotent}").ShouldNotStartAsync(Remedy);
 
     [Fact]
-    public Task Without_the_package_the_start_fails_and_names_it() =>
+    public Task Startup_error_includes_the_missing_AspNetCore_package() =>
         new Application(Pipeline: Locked) { Without = "RedisLocking.AspNetCore" }
             .ShouldNotStartAsync($"{Remedy} Both require the package RedisLocking.AspNetCore.");
 
@@ -54,27 +54,27 @@ public sealed class EndpointTests
     [InlineData(".AddInMemoryLocking()")]
     [InlineData(".AddTestLocking()")]
     [InlineData(""".AddKeyedRedisLocking("main", args[0])""")]
-    public Task Every_provider_brings_the_check(string provider) => new Application(Pipeline: Locked) { Provider = provider }.ShouldNotStartAsync(Remedy);
+    public Task Every_provider_registration_adds_the_startup_check(string provider) => new Application(Pipeline: Locked) { Provider = provider }.ShouldNotStartAsync(Remedy);
 
     [Theory]
     [InlineData(RequireLock)]
     [InlineData(RequireIdempotency)]
     [InlineData("""app.MapGroup("").RequireLock("a").MapPost("/", Work.Run);""")]
-    public Task A_convention_is_refused_even_without_any_registration(string endpoint) =>
-        new Application(Pipeline: endpoint) { Provider = ".AddOptions()" }.ShouldRefuseTheRequestAsync(Remedy);
+    public Task Request_fails_if_a_convention_is_used_without_any_registration(string endpoint) =>
+        new Application(Pipeline: endpoint) { Provider = ".AddOptions()" }.ShouldFailTheRequestAsync(Remedy);
 
     [Fact]
-    public async Task An_attribute_without_any_registration_is_left_to_the_compiler() =>
+    public async Task Analyzer_warns_about_an_attribute_without_any_registration() =>
         (await new Application(Pipeline: Locked) { Provider = ".AddOptions()" }.WarningsAsync()).ShouldBe(["RL0010"]);
 
     [Fact]
-    public Task Without_a_provider_the_start_fails() =>
+    public Task Startup_fails_without_a_lock_provider() =>
         new Application(".AddEndpointLocking()", Locked) { Provider = "" }.ShouldNotStartAsync("call builder.AddRedisLocks()");
 
     [Theory]
     [InlineData(null)]
     [InlineData("RedisLocking.AspNetCore")]
-    public async Task An_application_with_its_own_middleware_keeps_working_and_is_told_how_to_declare_it(string? without)
+    public async Task Custom_locking_middleware_works_and_a_warning_suggests_the_declaration(string? without)
     {
         var application = new Application(Pipeline: OwnMiddleware + Locked) { Without = without };
 
@@ -86,11 +86,11 @@ public sealed class EndpointTests
     }
 
     [Fact]
-    public Task The_declaration_ends_the_warning() =>
+    public Task ReadsLockAttributes_suppresses_the_warning_for_custom_middleware() =>
         new Application(Pipeline: OwnMiddleware + Locked) { Head = "[assembly: ReadsLockAttributes(AttributePlaces.Endpoints)]" }.ShouldBeLockedAsync();
 
     [Fact]
-    public Task A_declaration_for_other_places_hides_nothing() =>
+    public Task ReadsLockAttributes_for_other_places_does_not_suppress_the_endpoint_error() =>
         new Application(Pipeline: Locked) { Head = "[assembly: ReadsLockAttributes(AttributePlaces.Messages | AttributePlaces.Services)]" }
             .ShouldNotStartAsync(Remedy);
 }

@@ -21,7 +21,7 @@ public sealed class FencedTests
     [Theory]
     [InlineData(null)]
     [InlineData("RedisLocking.AspNetCore")]
-    public async Task An_endpoint_without_the_adapter_stops_the_start(string? without)
+    public async Task Startup_fails_for_a_fenced_endpoint_without_the_adapter(string? without)
     {
         var application = new Application(Pipeline: """app.MapPost("/", [Locked("a"), Fenced<int>] () => Work.Run());""", Types: Attribute)
         {
@@ -34,7 +34,7 @@ public sealed class FencedTests
     }
 
     [Fact]
-    public Task A_request_without_the_adapter_is_refused() =>
+    public Task Fenced_MediatR_request_fails_without_the_adapter() =>
         new Application(
             ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>())",
             """app.MapPost("/", (ISender sender) => sender.Send(new Pay()));""",
@@ -42,5 +42,5 @@ public sealed class FencedTests
                 [Locked("a"), Fenced<int>] public record Pay : IRequest;
                 public class Handler : IRequestHandler<Pay> { public Task Handle(Pay request, CancellationToken ct) => Work.Run(); }
                 """)
-        { Head = $"using MediatR; {Declaration}" }.ShouldRefuseTheRequestAsync("is [Fenced], but the pipeline of MediatR takes no locks.");
+        { Head = $"using MediatR; {Declaration}" }.ShouldFailTheRequestAsync("is [Fenced], but the pipeline of MediatR takes no locks.");
 }

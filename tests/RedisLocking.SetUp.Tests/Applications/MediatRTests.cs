@@ -12,9 +12,9 @@ public sealed class MediatRTests
     [Theory]
     [InlineData(AddMediatR)]
     [InlineData(AddMediatR + ".AddLocking()")] // The parenthesis is in the wrong place.
-    public async Task Without_the_behavior_the_compiler_warns_and_the_request_is_refused(string services)
+    public async Task Analyzer_warns_and_the_request_fails_without_the_locking_behavior(string services)
     {
-        await Shop(services).ShouldRefuseTheRequestAsync(Remedy);
+        await Shop(services).ShouldFailTheRequestAsync(Remedy);
         (await Shop(services).WarningsAsync()).ShouldBe(["RL0010"]);
     }
 
@@ -23,10 +23,10 @@ public sealed class MediatRTests
     [InlineData(".AddMediatRLocking()" + AddMediatR)]
     [InlineData(AddMediatRWithLocks)]
     [InlineData(AddMediatR + ".AddSingleton(typeof(IPipelineBehavior<,>), typeof(LockingBehavior<,>))")]
-    public Task Every_way_to_add_the_behavior_locks(string services) => Shop(services).ShouldBeLockedAsync();
+    public Task Every_registration_of_the_locking_behavior_locks_the_request(string services) => Shop(services).ShouldBeLockedAsync();
 
     [Fact]
-    public Task Without_the_package_the_start_fails_and_names_it() =>
+    public Task Startup_error_includes_the_missing_MediatR_package() =>
         (Shop(AddMediatR) with { Without = "RedisLocking.MediatR" }).ShouldNotStartAsync($"{Remedy} Both require the package RedisLocking.MediatR.");
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class MediatRTests
         }).ShouldNotStartAsync(Remedy);
 
     [Fact]
-    public Task A_stream_is_refused_too() =>
+    public Task Locked_stream_request_fails_without_the_locking_behavior() =>
         new Application(
             AddMediatR,
             """app.MapPost("/", async (ISender sender) => await sender.CreateStream(new Pay()).CountAsync());""",
@@ -48,12 +48,12 @@ public sealed class MediatRTests
                 public async System.Collections.Generic.IAsyncEnumerable<int> Handle(Pay request, CancellationToken ct) { await Work.Run(); yield return 1; }
             }
             """)
-        { Head = "using MediatR;" }.ShouldRefuseTheRequestAsync(Remedy);
+        { Head = "using MediatR;" }.ShouldFailTheRequestAsync(Remedy);
 
     [Theory]
     [InlineData("", Locked, "put it on the request")]
     [InlineData("[Idempotent]", "", "Put the attribute on the endpoint that sends it.")]
-    public async Task An_attribute_in_the_wrong_place_is_warned_of_and_stops_the_start(string onRequest, string onHandle, string remedy)
+    public async Task Analyzer_warns_and_startup_fails_for_a_misplaced_attribute(string onRequest, string onHandle, string remedy)
     {
         var shop = Shop(AddMediatRWithLocks, onRequest, onHandle);
 
@@ -62,11 +62,11 @@ public sealed class MediatRTests
     }
 
     [Fact]
-    public async Task A_needless_attribute_on_Handle_does_not_stop_a_locked_request() =>
+    public async Task Redundant_attribute_on_Handle_does_not_affect_a_locked_request() =>
         (await Shop(AddMediatRWithLocks, onHandle: Locked).RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
 
     [Fact]
-    public async Task An_application_with_its_own_behavior_keeps_working_and_can_declare_it()
+    public async Task Custom_locking_behavior_works_and_can_be_declared()
     {
         const string declaration = "[assembly: ReadsLockAttributes(AttributePlaces.MediatRRequests)]";
         var shop = Shop(AddMediatR + ".AddSingleton<IPipelineBehavior<Pay, Unit>, Own>()");

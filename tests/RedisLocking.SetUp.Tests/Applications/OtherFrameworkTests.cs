@@ -10,7 +10,7 @@ public sealed class OtherFrameworkTests
     [Theory]
     [InlineData("""[Locked("a")]""")]
     [InlineData("[Idempotent]")]
-    public async Task A_class_of_FastEndpoints_stops_the_start_with_a_line_that_cures_it(string attribute)
+    public async Task Startup_fails_for_an_attribute_on_a_FastEndpoints_class_until_the_remedy_is_applied(string attribute)
     {
         var shop = new Application
         {
@@ -53,7 +53,7 @@ public sealed class OtherFrameworkTests
         """)]
     [InlineData("Services", """[Locked("a")] public class Report : Quartz.IJob { public Task Execute(Quartz.IJobExecutionContext context) => Work.Run(); }""")]
     [InlineData("Services", """public class Orders { [Locked("order:{id}")] public Task PayAsync(int id) => Work.Run(); }""")]
-    public async Task The_compiler_warns_of_a_place_that_nothing_reads_until_that_place_is_declared(string place, string types)
+    public async Task Analyzer_warns_about_an_unenforced_attribute_until_its_place_is_declared(string place, string types)
     {
         var shop = new Application(".AddEndpointLocking().AddMediatRLocking()", Types: types);
 

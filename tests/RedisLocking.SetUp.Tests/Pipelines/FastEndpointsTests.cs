@@ -12,7 +12,7 @@ namespace RedisLocking.SetUp.Tests.Pipelines;
 public sealed class FastEndpointsTests
 {
     [Fact]
-    public async Task An_endpoint_and_its_command_run_under_their_locks_and_duplicates_are_refused()
+    public async Task FastEndpoints_endpoint_and_command_run_under_their_locks_and_conflicts_return_409()
     {
         await using var app = await StartAsync();
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
@@ -26,7 +26,7 @@ public sealed class FastEndpointsTests
     }
 
     [Fact]
-    public async Task The_lock_of_a_request_class_is_taken_after_binding()
+    public async Task FastEndpoints_request_class_lock_is_acquired_after_binding()
     {
         await using var app = await StartAsync();
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
@@ -46,7 +46,7 @@ public sealed class FastEndpointsTests
     [InlineData("once", "unknown", 404, 404)]
     [InlineData("at-most-once", null, 400, 200)]
     [InlineData("at-most-once", "blocked", 403, 200)]
-    public async Task Only_a_refusal_of_the_handler_is_the_answer_to_a_key(string policy, string? tenant, int first, int corrected)
+    public async Task FastEndpoints_rejection_is_stored_only_when_it_comes_from_the_handler(string policy, string? tenant, int first, int corrected)
     {
         await using var app = await StartAsync();
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()), DefaultRequestHeaders = { { "Idempotency-Key", "k" } } };

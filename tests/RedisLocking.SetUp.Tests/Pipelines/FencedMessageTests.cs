@@ -13,7 +13,7 @@ namespace RedisLocking.SetUp.Tests.Pipelines;
 public sealed class FencedMessageTests
 {
     [Fact]
-    public async Task A_fenced_message_needs_the_services_of_a_scope()
+    public async Task Fenced_message_requires_a_scoped_service_provider()
     {
         await using var root = AddDatabase(new ServiceCollection()).BuildServiceProvider();
         await using var scope = root.CreateAsyncScope();
@@ -37,7 +37,7 @@ public sealed class FencedMessageTests
     }
 
     [Fact]
-    public async Task Another_provider_of_the_same_scope_joins_its_transaction()
+    public async Task Wrapped_service_provider_of_the_same_scope_joins_the_transaction()
     {
         await using var root = AddDatabase(new ServiceCollection()).BuildServiceProvider();
         await using var scope = root.CreateAsyncScope();
@@ -51,7 +51,7 @@ public sealed class FencedMessageTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_endpoint_commits_its_answer_under_the_locks_of_the_requests_that_it_has_sent(bool ownPlace)
+    public async Task Endpoint_commits_its_response_under_the_locks_of_the_requests_that_it_sent(bool usesAddLocking)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
@@ -60,10 +60,10 @@ public sealed class FencedMessageTests
         {
             configuration.TypeEvaluator = _ => false;
             configuration.RegisterServicesFromAssemblyContaining<Buy>();
-            if (ownPlace)
+            if (usesAddLocking)
                 configuration.AddLocking();
         });
-        _ = ownPlace ? builder.Services : builder.Services.AddMediatRLocking();
+        _ = usesAddLocking ? builder.Services : builder.Services.AddMediatRLocking();
         AddDatabase(builder.Services).AddEndpointLocking();
         await using var app = builder.Build();
         app.MapPost("/", [Idempotent, Fenced] async (ISender sender, IMessageLocks messages) =>
@@ -79,7 +79,7 @@ public sealed class FencedMessageTests
         database.Before["commit"] = () => Task.FromResult(held = locks.Held);
 
         using var http = new HttpClient { DefaultRequestHeaders = { { "Idempotency-Key", "k" } } };
-        using var answer = (await http.PostAsync(app.Urls.Single(), null)).EnsureSuccessStatusCode();
+        using var response = (await http.PostAsync(app.Urls.Single(), null)).EnsureSuccessStatusCode();
 
         database.Steps.ShouldBe("begin, guard key, guard product:1, write, write, guard count, keep, commit");
         new LockName[] { "count", "product:1" }.ShouldBeSubsetOf(held);

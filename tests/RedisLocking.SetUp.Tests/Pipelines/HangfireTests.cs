@@ -11,7 +11,7 @@ namespace RedisLocking.SetUp.Tests.Pipelines;
 public sealed class HangfireTests
 {
     [Fact]
-    public async Task Each_occurrence_runs_once_although_the_second_server_is_late()
+    public async Task Hangfire_runs_each_occurrence_once_even_if_the_second_server_is_late()
     {
         await using var locks = new InMemoryLockProvider();
         var reports = new WrittenReports();

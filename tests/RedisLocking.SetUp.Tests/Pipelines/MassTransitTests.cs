@@ -8,7 +8,7 @@ namespace RedisLocking.SetUp.Tests.Pipelines;
 public sealed class MassTransitTests
 {
     [Fact]
-    public async Task A_message_waits_for_its_lock_and_is_consumed_under_it()
+    public async Task MassTransit_message_waits_for_its_lock_and_is_consumed_under_it()
     {
         var consumedUnder = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var provider = new ServiceCollection().AddLogging().AddInMemoryLocking().AddSingleton(consumedUnder).AddMassTransit(transit =>

@@ -7,7 +7,7 @@ namespace RedisLocking.SetUp.Tests.Pipelines;
 public sealed class MediatorTests
 {
     [Fact]
-    public async Task A_request_runs_under_its_lock_and_a_duplicate_is_refused()
+    public async Task Mediator_request_runs_under_its_lock_and_throws_on_a_conflict()
     {
         var services = new ServiceCollection().AddInMemoryLocking();
         #region pipelines-mediator-add

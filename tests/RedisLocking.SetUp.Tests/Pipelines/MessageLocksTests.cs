@@ -21,7 +21,7 @@ public sealed class MessageLocksTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 
     [Fact]
-    public async Task The_type_at_run_time_names_the_lock()
+    public async Task Runtime_type_of_the_message_determines_the_lock()
     {
         (await LockOfAsync(new Pay(" Ada "))).ShouldBe("user:ada");
         (await LockOfAsync(new Named("import:1"))).ShouldBe("import:1");
@@ -29,7 +29,7 @@ public sealed class MessageLocksTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Work_that_fails_releases_its_lock()
+    public async Task Message_lock_is_released_when_the_work_throws()
     {
         await Should.ThrowAsync<FormatException>(() => Locks.RunAsync(new Pay("ada"), _ => throw new FormatException()));
 
@@ -37,7 +37,7 @@ public sealed class MessageLocksTests : IAsyncDisposable
     }
 
     [Fact]
-    public Task The_named_policy_applies_and_a_loss_cancels_the_work() =>
+    public Task Named_policy_applies_and_lease_loss_cancels_the_message_work() =>
         Should.ThrowAsync<LockLostException>(() => Locks.RunAsync(new Pay("ada"), token =>
         {
             _time.Advance(MaxHold);
@@ -45,7 +45,7 @@ public sealed class MessageLocksTests : IAsyncDisposable
         }));
 
     [Fact]
-    public async Task A_wrong_template_names_its_type_and_the_properties() =>
+    public async Task Invalid_template_error_lists_the_message_type_and_its_properties() =>
         (await Should.ThrowAsync<InvalidOperationException>(() => LockOfAsync(new Wrong(1)))).Message.ShouldContain("Wrong has the properties Id");
 
     private Task<string> LockOfAsync(object message, CancellationToken cancellationToken = default)

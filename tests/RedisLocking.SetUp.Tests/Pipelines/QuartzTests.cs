@@ -16,19 +16,19 @@ namespace RedisLocking.SetUp.Tests.Pipelines;
 public sealed class QuartzTests
 {
     [Fact]
-    public async Task Each_occurrence_runs_once_although_the_second_scheduler_is_late()
+    public async Task Quartz_runs_each_occurrence_once_even_if_the_second_scheduler_is_late()
     {
         await using var locks = new InMemoryLockProvider();
         var reports = new WrittenReports();
         var application = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
-        Jobs early = new(new NightlyReport(locks, reports, application)), late = new(new NightlyReport(locks, reports, application));
+        RecordingJobFactory early = new(new NightlyReport(locks, reports, application)), late = new(new NightlyReport(locks, reports, application));
         IScheduler first = await ScheduleAsync(early), second = await ScheduleAsync(late);
         try
         {
             await first.Start();
             await Eventually.BecomesTrueAsync(() => reports.Occurrences.Count >= 2, "the first scheduler has run twice");
             await second.Start();
-            await Eventually.BecomesTrueAsync(() => late.Ended.Intersect(early.Ended).Count() >= 2, "the second scheduler has fired for the same occurrences");
+            await Eventually.BecomesTrueAsync(() => late.Completed.Intersect(early.Completed).Count() >= 2, "the second scheduler has fired for the same occurrences");
         }
         finally
         {
@@ -36,27 +36,27 @@ public sealed class QuartzTests
         }
 
         reports.Occurrences.ShouldBeUnique();
-        reports.Occurrences.ShouldBeSubsetOf(early.Ended.Union(late.Ended));
+        reports.Occurrences.ShouldBeSubsetOf(early.Completed.Union(late.Completed));
     }
 
     [Fact]
-    public async Task A_scheduler_that_waits_for_the_run_of_another_server_stops_with_its_application()
+    public async Task Quartz_scheduler_waiting_for_another_instance_stops_at_application_shutdown()
     {
         await using var locks = new InMemoryLockProvider();
         await using var running = await locks.Mutex("nightly-report").AcquireAsync(TimeSpan.Zero);
         var reports = new WrittenReports();
         var application = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
-        var scheduler = await ScheduleAsync(new Jobs(new NightlyReport(locks, reports, application)));
+        var scheduler = await ScheduleAsync(new RecordingJobFactory(new NightlyReport(locks, reports, application)));
         await scheduler.Start();
         await Eventually.BecomesTrueAsync(async () => await locks.Administration.FindAsync("nightly-report") is { Waiters: 1 }, "the scheduler waits");
 
         application.StopApplication();
 
-        await scheduler.Shutdown(waitForJobsToComplete: true).WithPatience();
+        await scheduler.Shutdown(waitForJobsToComplete: true).WithTestTimeout();
         reports.Occurrences.ShouldBeEmpty();
     }
 
-    private static async Task<IScheduler> ScheduleAsync(Jobs jobs)
+    private static async Task<IScheduler> ScheduleAsync(RecordingJobFactory jobs)
     {
         // With this threshold, every late trigger is treated as a misfire.
         var settings = new NameValueCollection { ["quartz.scheduler.instanceName"] = Guid.NewGuid().ToString(), ["quartz.jobStore.misfireThreshold"] = "1" };
@@ -91,9 +91,9 @@ public sealed class QuartzTests
     #endregion
 
     /// <summary>Runs the job and records the occurrences for which it completed without an exception.</summary>
-    private sealed class Jobs(IJob job) : IJobFactory, IJob
+    private sealed class RecordingJobFactory(IJob job) : IJobFactory, IJob
     {
-        public ConcurrentQueue<DateTimeOffset> Ended { get; } = new();
+        public ConcurrentQueue<DateTimeOffset> Completed { get; } = new();
 
         public IJob NewJob(TriggerFiredBundle bundle, IScheduler scheduler) => this;
 
@@ -104,7 +104,7 @@ public sealed class QuartzTests
         public async Task Execute(IJobExecutionContext context)
         {
             await job.Execute(context);
-            Ended.Enqueue(context.ScheduledFireTimeUtc!.Value);
+            Completed.Enqueue(context.ScheduledFireTimeUtc!.Value);
         }
     }
 }

@@ -12,7 +12,7 @@ public sealed class WrappedProviderTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_wrapper_keeps_the_administration_the_answers_the_warning_and_the_longest_TTL(bool isTogether)
+    public async Task Wrapped_provider_preserves_administration_idempotency_store_health_warning_and_TTL_limit(bool isTogether)
     {
         await using var redis = await RedisServer.StartAsync(
             new RedisServerOptions { ExtraArguments = ["--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru"] });

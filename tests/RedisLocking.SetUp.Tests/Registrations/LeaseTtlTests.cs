@@ -13,12 +13,12 @@ public sealed class LeaseTtlTests
     [InlineData("redis")]
     [InlineData("memory")]
     [InlineData("test")]
-    public async Task A_lease_of_every_provider_tells_its_TTL_and_that_of_several_locks_the_shortest(string provider)
+    public async Task Lease_reports_its_TTL_and_a_joint_lease_reports_the_shortest(string provider)
     {
         await using var redis = provider == "redis" ? await RedisServer.StartAsync() : null;
         var services = new ServiceCollection();
         if (redis is not null)
-            services.AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = Patience.ForCall);
+            services.AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = TestTimeouts.ServerCall);
         else if (provider == "memory")
             services.AddInMemoryLocking();
         else

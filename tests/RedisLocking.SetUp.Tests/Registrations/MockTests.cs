@@ -16,33 +16,33 @@ public sealed class MockTests
 
     [Theory]
     [MemberData(nameof(Doubles))]
-    public async Task A_grant_in_either_method_runs_the_work_under_that_lease(string library, bool inTry, int wait)
+    public async Task Work_runs_under_the_lease_that_either_mocked_method_returns(string library, bool inTry, int wait)
     {
-        var granting = inTry ? WithTry(library, _lease) : WithAcquire(library, () => new(_lease));
+        var available = inTry ? WithTry(library, _lease) : WithAcquire(library, () => new(_lease));
 
-        (await RunAsync(granting, wait)).ShouldBeSameAs(_lease);
+        (await RunAsync(available, wait)).ShouldBeSameAs(_lease);
     }
 
     [Theory]
     [MemberData(nameof(Doubles))]
-    public Task A_refusal_in_either_method_is_a_conflict(string library, bool inTry, int wait)
+    public Task Failure_to_acquire_in_either_mocked_method_is_a_conflict(string library, bool inTry, int wait)
     {
-        var refusing = inTry ? WithTry(library, null) : WithAcquire(library, () => throw new LockConflictException("a", TimeSpan.Zero));
+        var conflicting = inTry ? WithTry(library, null) : WithAcquire(library, () => throw new LockConflictException("a", TimeSpan.Zero));
 
-        return Should.ThrowAsync<LockConflictException>(() => RunAsync(refusing, wait));
+        return Should.ThrowAsync<LockConflictException>(() => RunAsync(conflicting, wait));
     }
 
     [Theory]
     [InlineData(0)]
     [InlineData(100)]
-    public async Task A_library_that_invents_a_lease_for_the_other_method_grants_too(int wait)
+    public async Task Work_runs_if_the_unconfigured_method_returns_a_dummy_lease(int wait)
     {
         (await RunAsync(WithTry("FakeItEasy", _lease), wait)).ShouldNotBeNull();
         (await RunAsync(WithAcquire("FakeItEasy", () => new(_lease)), wait)).ShouldNotBeNull();
     }
 
     [Fact]
-    public Task An_invented_lease_does_not_overrule_a_refusal() =>
+    public Task Dummy_lease_does_not_override_a_mocked_conflict() =>
         Should.ThrowAsync<LockConflictException>(() => RunAsync(WithTry("FakeItEasy", null), wait: 0));
 
     private static async Task<ILockLease?> RunAsync(IDistributedLock mock, int wait)
@@ -59,20 +59,20 @@ public sealed class MockTests
     private static IDistributedLock WithTry(string library, ILockLease? lease) => Create(
         library,
         substitute => substitute.TryAcquireAsync(TimeSpan.Zero).ReturnsForAnyArgs(lease),
-        mock => mock.Setup(one => one.TryAcquireAsync(It.IsAny<TimeSpan>(), It.IsAny<CancellationToken>())).ReturnsAsync(lease),
+        mock => mock.Setup(target => target.TryAcquireAsync(It.IsAny<TimeSpan>(), It.IsAny<CancellationToken>())).ReturnsAsync(lease),
         fake => A.CallTo(() => fake.TryAcquireAsync(A<TimeSpan>._, A<CancellationToken>._)).Returns(new ValueTask<ILockLease?>(lease)),
-        new ByHand(() => new(lease), () => throw new NotImplementedException()));
+        new HandWrittenLock(() => new(lease), () => throw new NotImplementedException()));
 
     private static IDistributedLock WithAcquire(string library, Func<ValueTask<ILockLease>> acquire) => Create(
         library,
         substitute => substitute.AcquireAsync(TimeSpan.Zero).ReturnsForAnyArgs(_ => acquire()),
-        mock => mock.Setup(one => one.AcquireAsync(It.IsAny<TimeSpan>(), It.IsAny<CancellationToken>())).Returns(acquire),
+        mock => mock.Setup(target => target.AcquireAsync(It.IsAny<TimeSpan>(), It.IsAny<CancellationToken>())).Returns(acquire),
         fake => A.CallTo(() => fake.AcquireAsync(A<TimeSpan>._, A<CancellationToken>._)).ReturnsLazily(acquire),
-        new ByHand(() => throw new NotImplementedException(), acquire));
+        new HandWrittenLock(() => throw new NotImplementedException(), acquire));
 #pragma warning restore CA2012
 
     private static IDistributedLock Create(
-        string library, Action<IDistributedLock> substitute, Action<Mock<IDistributedLock>> mock, Action<IDistributedLock> fake, ByHand byHand) =>
+        string library, Action<IDistributedLock> substitute, Action<Mock<IDistributedLock>> mock, Action<IDistributedLock> fake, HandWrittenLock handWritten) =>
         library switch
         {
             "NSubstitute" => SetUp(Substitute.For<IDistributedLock>(), substitute),
@@ -80,7 +80,7 @@ public sealed class MockTests
             "strict Moq" => SetUp(new Mock<IDistributedLock>(MockBehavior.Strict), mock).Object,
             "FakeItEasy" => SetUp(A.Fake<IDistributedLock>(), fake),
             "strict FakeItEasy" => SetUp(A.Fake<IDistributedLock>(options => options.Strict()), fake),
-            _ => byHand,
+            _ => handWritten,
         };
 
     private static T SetUp<T>(T mock, Action<T> setUp)
@@ -92,7 +92,7 @@ public sealed class MockTests
     [Locked("a")]
     private sealed record Pay;
 
-    private sealed class ByHand(Func<ValueTask<ILockLease?>> tryAcquire, Func<ValueTask<ILockLease>> acquire) : IDistributedLock
+    private sealed class HandWrittenLock(Func<ValueTask<ILockLease?>> tryAcquire, Func<ValueTask<ILockLease>> acquire) : IDistributedLock
     {
         public LockName Name => "a";
 

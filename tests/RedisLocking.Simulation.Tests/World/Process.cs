@@ -34,7 +34,7 @@ internal sealed class Process
         Setup = CreateSetup();
         Locks = run.Scenario.IsQuorum
             ? new RedisQuorumLockProvider(Setup, (setup, address) =>
-                RedisConnection.Of(clients[Array.IndexOf(QuorumAddresses, address)], setup.Clock, setup.Logger))
+                RedisConnection.FromClient(clients[Array.IndexOf(QuorumAddresses, address)], setup.Clock, setup.Logger))
             : new RedisLockProvider(Setup, clients[0]);
         Host = ((RedisLock)Locks.Mutex(Request.Main)).Kind.Host;
     }

@@ -50,9 +50,9 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
         var lease = await _locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero);
         using (_locks.Fail("document:42"))
         {
-            await Should.ThrowAsync<LockUnavailableException>(() => lease.DetachAsync().WithPatience());
-            await Should.ThrowAsync<LockUnavailableException>(() => _locks.Administration.FindAsync("document:42").WithPatience());
-            await Should.ThrowAsync<LockUnavailableException>(() => _locks.Administration.ForceReleaseAsync("document:42").WithPatience());
+            await Should.ThrowAsync<LockUnavailableException>(() => lease.DetachAsync().WithTestTimeout());
+            await Should.ThrowAsync<LockUnavailableException>(() => _locks.Administration.FindAsync("document:42").WithTestTimeout());
+            await Should.ThrowAsync<LockUnavailableException>(() => _locks.Administration.ForceReleaseAsync("document:42").WithTestTimeout());
             (await _locks.Administration.ListAsync()).Locks.Count.ShouldBe(1);
         }
 
@@ -60,11 +60,11 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
         var detached = _locks.Attach(await lease.DetachAsync(Ttl));
         using (_locks.Fail())
         {
-            await Should.ThrowAsync<LockUnavailableException>(() => detached.CheckAsync().WithPatience());
-            await Should.ThrowAsync<LockUnavailableException>(() => detached.RenewAsync().WithPatience());
-            await Should.ThrowAsync<LockUnavailableException>(() => detached.HoldAsync().WithPatience());
-            await Should.ThrowAsync<LockUnavailableException>(() => detached.ReleaseAsync().WithPatience());
-            (await Should.ThrowAsync<LockUnavailableException>(() => _locks.Administration.ListAsync().WithPatience())).Name.ShouldBe(new LockName("*"));
+            await Should.ThrowAsync<LockUnavailableException>(() => detached.CheckAsync().WithTestTimeout());
+            await Should.ThrowAsync<LockUnavailableException>(() => detached.RenewAsync().WithTestTimeout());
+            await Should.ThrowAsync<LockUnavailableException>(() => detached.HoldAsync().WithTestTimeout());
+            await Should.ThrowAsync<LockUnavailableException>(() => detached.ReleaseAsync().WithTestTimeout());
+            (await Should.ThrowAsync<LockUnavailableException>(() => _locks.Administration.ListAsync().WithTestTimeout())).Name.ShouldBe(new LockName("*"));
         }
 
         (await detached.ReleaseAsync()).ShouldBeTrue();
@@ -106,7 +106,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
         renewing.IsCompleted.ShouldBeFalse();
         _time.Advance(TimeSpan.FromSeconds(3));
 
-        (await renewing.WithPatience()).ShouldBeTrue();
+        (await renewing.WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class ElectionTests : IDisposable
     [Fact]
     public async Task Leadership_appears_in_Held_and_History()
     {
-        await using (var leadership = await Billing.CampaignAsync("server-1").WithPatience())
+        await using (var leadership = await Billing.CampaignAsync("server-1").WithTestTimeout())
         {
             _locks.Held.ShouldBe([new LockName("billing")]);
             _locks.History.ShouldHaveSingleItem().Token.ShouldBe(leadership.FencingToken);
@@ -36,14 +36,14 @@ public sealed class ElectionTests : IDisposable
     {
         var otherHolder = _locks.Hold("billing");
 
-        (await Billing.TryCampaignAsync("server-1", NoWait).WithPatience()).ShouldBeNull();
-        (await Billing.GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("somebody else");
+        (await Billing.TryCampaignAsync("server-1", NoWait).WithTestTimeout()).ShouldBeNull();
+        (await Billing.GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull().Value.ShouldBe("somebody else");
         var waiting = Billing.CampaignAsync("server-1").AsTask();
         waiting.IsCompleted.ShouldBeFalse();
         otherHolder.Dispose();
 
-        await using var leadership = await waiting.WithPatience();
-        (await Billing.GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("server-1");
+        await using var leadership = await waiting.WithTestTimeout();
+        (await Billing.GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull().Value.ShouldBe("server-1");
         _locks.History.Select(lockEvent => lockEvent.Kind).ShouldBe([LockEventKind.Refused, LockEventKind.Acquired]);
     }
 
@@ -53,7 +53,7 @@ public sealed class ElectionTests : IDisposable
         using var otherHolder = _locks.Hold("billing");
         await using var changes = Billing.ObserveAsync(TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
 
-        (await changes.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
+        (await changes.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
 
         changes.Current.Leader.ShouldNotBeNull().Value.ShouldBe("somebody else");
         _locks.Held.ShouldBeEmpty();
@@ -63,17 +63,17 @@ public sealed class ElectionTests : IDisposable
     public async Task Lose_revokes_the_leadership_and_the_next_candidate_leads()
     {
         var candidate = Billing;
-        await using var first = await candidate.CampaignAsync("first").WithPatience();
+        await using var first = await candidate.CampaignAsync("first").WithTestTimeout();
         var second = Billing.CampaignAsync("second").AsTask();
 
         _locks.Lose("billing");
 
         first.Lost.IsCancellationRequested.ShouldBeTrue();
-        (await Should.ThrowAsync<LockLostException>(() => first.ProclaimAsync("still here").AsTask().WithPatience()))
+        (await Should.ThrowAsync<LockLostException>(() => first.ProclaimAsync("still here").AsTask().WithTestTimeout()))
             .Message.ShouldContain("the test revoked it");
-        await using var successor = await second.WithPatience();
-        (await Billing.GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("second");
-        (await candidate.TryCampaignAsync("again", NoWait).WithPatience()).ShouldBeNull();
+        await using var successor = await second.WithTestTimeout();
+        (await Billing.GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull().Value.ShouldBe("second");
+        (await candidate.TryCampaignAsync("again", NoWait).WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
@@ -81,25 +81,25 @@ public sealed class ElectionTests : IDisposable
     {
         using var loss = _locks.LoseWhenGranted("billing");
 
-        await using var leadership = await Billing.CampaignAsync("server-1").WithPatience();
+        await using var leadership = await Billing.CampaignAsync("server-1").WithTestTimeout();
 
         leadership.Lost.IsCancellationRequested.ShouldBeTrue();
-        (await Billing.GetLeaderAsync().WithPatience()).ShouldBeNull();
+        (await Billing.GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Fail_makes_campaigning_proclaiming_and_reading_the_leader_throw()
     {
-        await using var leadership = await Billing.CampaignAsync("server-1").WithPatience();
+        await using var leadership = await Billing.CampaignAsync("server-1").WithTestTimeout();
         using (_locks.Fail("billing"))
         {
-            await Should.ThrowAsync<LockUnavailableException>(() => Billing.CampaignAsync("server-2").WithPatience());
-            await Should.ThrowAsync<LockUnavailableException>(() => leadership.ProclaimAsync("server-2").AsTask().WithPatience());
-            await Should.ThrowAsync<LockUnavailableException>(() => Billing.GetLeaderAsync().WithPatience());
+            await Should.ThrowAsync<LockUnavailableException>(() => Billing.CampaignAsync("server-2").WithTestTimeout());
+            await Should.ThrowAsync<LockUnavailableException>(() => leadership.ProclaimAsync("server-2").AsTask().WithTestTimeout());
+            await Should.ThrowAsync<LockUnavailableException>(() => Billing.GetLeaderAsync().WithTestTimeout());
             leadership.ThrowIfLost();
         }
 
-        (await Billing.GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("server-1");
+        (await Billing.GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull().Value.ShouldBe("server-1");
         _locks.History.Select(lockEvent => lockEvent.Kind)
             .ShouldBe([LockEventKind.Acquired, LockEventKind.Unavailable, LockEventKind.Unavailable, LockEventKind.Unavailable]);
     }
@@ -109,56 +109,56 @@ public sealed class ElectionTests : IDisposable
     {
         await using var changes = Billing.ObserveAsync(TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
         (await NextAsync(changes)).ShouldBe("-");
-        await using var first = await Billing.CampaignAsync("first").WithPatience();
+        await using var first = await Billing.CampaignAsync("first").WithTestTimeout();
         (await NextAsync(changes)).ShouldBe("first");
         var waiting = Billing.CampaignAsync("second").AsTask();
         var outage = _locks.Fail("billing");
         var next = changes.MoveNextAsync().AsTask();
 
         _locks.Lose("billing");
-        await using var second = await waiting.WithPatience();
+        await using var second = await waiting.WithTestTimeout();
         next.IsCompleted.ShouldBeFalse();
         outage.Dispose();
 
-        (await next.WithPatience()).ShouldBeTrue();
+        (await next.WithTestTimeout()).ShouldBeTrue();
         (changes.Current.Leader?.Value, changes.Current.Previous?.Value).ShouldBe(("second", "first"));
     }
 
     [Fact]
     public async Task Delay_counts_toward_the_wait_of_a_campaign()
     {
-        await using var leadership = await Billing.CampaignAsync("first").WithPatience();
+        await using var leadership = await Billing.CampaignAsync("first").WithTestTimeout();
         using var slow = _locks.Delay("billing", TimeSpan.FromSeconds(2));
         var campaign = Billing.TryCampaignAsync("second", TimeSpan.FromSeconds(3)).AsTask();
 
         _time.Advance(TimeSpan.FromSeconds(2));
         _time.Advance(TimeSpan.FromSeconds(1));
 
-        (await campaign.WithPatience()).ShouldBeNull();
+        (await campaign.WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Detached_leadership_is_held_until_it_expires_and_can_proclaim_except_during_an_outage()
     {
-        var leadership = await Billing.CampaignAsync("first").WithPatience();
-        var handle = await leadership.DetachAsync(TimeSpan.FromSeconds(30)).WithPatience();
+        var leadership = await Billing.CampaignAsync("first").WithTestTimeout();
+        var handle = await leadership.DetachAsync(TimeSpan.FromSeconds(30)).WithTestTimeout();
         var detached = (IDetachedLeadership)_locks.Attach(handle);
 
-        (await detached.ProclaimAsync("second").WithPatience()).ShouldBeTrue();
-        (await Billing.GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("second");
+        (await detached.ProclaimAsync("second").WithTestTimeout()).ShouldBeTrue();
+        (await Billing.GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull().Value.ShouldBe("second");
         using (_locks.Fail("billing"))
-            await Should.ThrowAsync<LockUnavailableException>(() => detached.ProclaimAsync("third").WithPatience());
+            await Should.ThrowAsync<LockUnavailableException>(() => detached.ProclaimAsync("third").WithTestTimeout());
         _locks.Held.ShouldBe([new LockName("billing")]);
 
         _time.Advance(TimeSpan.FromSeconds(31));
-        (await detached.ProclaimAsync("late").WithPatience()).ShouldBeFalse();
+        (await detached.ProclaimAsync("late").WithTestTimeout()).ShouldBeFalse();
         _locks.Held.ShouldBeEmpty();
         _locks.History.Select(lockEvent => lockEvent.Kind).ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Unavailable, LockEventKind.Lost]);
     }
 
     private static async Task<string> NextAsync(IAsyncEnumerator<LeadershipChange> changes)
     {
-        (await changes.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
+        (await changes.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
         return changes.Current.Leader?.Value ?? "-";
     }
 }

@@ -16,9 +16,9 @@ public sealed class DeadlockTests : IDisposable
     {
         using (_locks.Deadlock("b"))
         {
-            (await Should.ThrowAsync<LockDeadlockException>(() => _locks.Mutex("b").AcquireAsync(Forever).WithPatience())).Name.Value.ShouldBe("b");
-            await Should.ThrowAsync<LockDeadlockException>(() => _locks.AllOf("a", "b").AcquireAsync(Forever).WithPatience());
-            (await _locks.Mutex("b").TryAcquireAsync(Forever).WithPatience()).ShouldBeNull();
+            (await Should.ThrowAsync<LockDeadlockException>(() => _locks.Mutex("b").AcquireAsync(Forever).WithTestTimeout())).Name.Value.ShouldBe("b");
+            await Should.ThrowAsync<LockDeadlockException>(() => _locks.AllOf("a", "b").AcquireAsync(Forever).WithTestTimeout());
+            (await _locks.Mutex("b").TryAcquireAsync(Forever).WithTestTimeout()).ShouldBeNull();
             _locks.Held.ShouldBeEmpty();
         }
 
@@ -30,11 +30,11 @@ public sealed class DeadlockTests : IDisposable
     {
         await using var reader = await _locks.ReadLock("catalog").AcquireAsync(Forever);
         using (_locks.Deadlock("catalog"))
-            (await reader.TryUpgradeAsync(Forever).WithPatience()).ShouldBeNull();
+            (await reader.TryUpgradeAsync(Forever).WithTestTimeout()).ShouldBeNull();
 
         Task<ILeadership> campaign;
         using (_locks.Deadlock("billing"))
             campaign = _locks.Election("billing").CampaignAsync("here").AsTask();
-        await using var leadership = (await campaign.WithPatience()).ShouldNotBeNull();
+        await using var leadership = (await campaign.WithTestTimeout()).ShouldNotBeNull();
     }
 }

@@ -25,14 +25,14 @@ public sealed class DelayTests : IAsyncDisposable
         _time.Advance(Slow - TimeSpan.FromTicks(1));
         acquiring.IsCompleted.ShouldBeFalse();
         _time.Advance(TimeSpan.FromTicks(1));
-        var lease = (await acquiring.WithPatience()).ShouldNotBeNull();
+        var lease = (await acquiring.WithTestTimeout()).ShouldNotBeNull();
 
         var releasing = lease.ReleaseAsync().AsTask();
         _time.Advance(Slow - TimeSpan.FromTicks(1));
         releasing.IsCompleted.ShouldBeFalse();
         _time.Advance(TimeSpan.FromTicks(1));
 
-        (await releasing.WithPatience()).ShouldBeTrue();
+        (await releasing.WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class DelayTests : IAsyncDisposable
         await _time.UntilArmedAsync();
         _time.Advance(Slow);
 
-        (await waiting.WithPatience()).ShouldBeNull();
+        (await waiting.WithTestTimeout()).ShouldBeNull();
         _time.GetElapsedTime(startedAt).ShouldBe(Slow + Slow);
     }
 
@@ -60,7 +60,7 @@ public sealed class DelayTests : IAsyncDisposable
 
         await cancellation.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => acquiring.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => acquiring.WithTestTimeout());
         _locks.Held.ShouldBeEmpty();
     }
 

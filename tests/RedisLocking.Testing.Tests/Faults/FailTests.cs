@@ -19,7 +19,7 @@ public sealed class FailTests : IAsyncDisposable
         using (_locks.Fail("order:42"))
         {
             (await Should.ThrowAsync<LockUnavailableException>(() => _locks.Order(kind).TryAcquireAsync().AsTask())).Name.Value.ShouldBe("order:42");
-            await Should.ThrowAsync<LockUnavailableException>(() => _locks.Order(kind).AcquireAsync(Timeout.InfiniteTimeSpan).WithPatience());
+            await Should.ThrowAsync<LockUnavailableException>(() => _locks.Order(kind).AcquireAsync(Timeout.InfiniteTimeSpan).WithTestTimeout());
         }
 
         (await _locks.Order(kind).TryAcquireAsync()).ShouldNotBeNull();

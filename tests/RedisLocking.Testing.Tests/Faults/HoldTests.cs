@@ -36,7 +36,7 @@ public sealed class HoldTests : IAsyncDisposable
     public async Task Waiter_acquires_the_lock_when_Hold_is_disposed(Kind kind)
     {
         var otherHolder = _locks.Hold("order:42");
-        var waiting = _locks.Order(kind).AcquireAsync(TimeSpan.FromSeconds(5)).WithPatience();
+        var waiting = _locks.Order(kind).AcquireAsync(TimeSpan.FromSeconds(5)).WithTestTimeout();
         _time.Advance(TimeSpan.FromSeconds(4));
         waiting.IsCompleted.ShouldBeFalse();
 
@@ -51,7 +51,7 @@ public sealed class HoldTests : IAsyncDisposable
     public async Task Wait_that_expires_during_Hold_gets_a_conflict(Kind kind)
     {
         using var otherHolder = _locks.Hold("order:42");
-        var waiting = _locks.Order(kind).TryAcquireAsync(TimeSpan.FromSeconds(5)).WithPatience();
+        var waiting = _locks.Order(kind).TryAcquireAsync(TimeSpan.FromSeconds(5)).WithTestTimeout();
 
         _time.Advance(TimeSpan.FromSeconds(5));
 
@@ -64,7 +64,7 @@ public sealed class HoldTests : IAsyncDisposable
     public async Task Waiters_are_served_in_arrival_order_after_Hold_is_disposed()
     {
         var otherHolder = _locks.Hold("order:42");
-        var waiting = Enumerable.Range(0, 5).Select(_ => _locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan).WithPatience()).ToList();
+        var waiting = Enumerable.Range(0, 5).Select(_ => _locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan).WithTestTimeout()).ToList();
 
         otherHolder.Dispose();
 

@@ -24,7 +24,7 @@ public sealed class LoseTests : IAsyncDisposable
         lease.Lost.IsCancellationRequested.ShouldBeTrue();
         Should.Throw<LockLostException>(lease.ThrowIfLost)
             .Message.ShouldBe("The lease on lock 'order:42' is lost: the test revoked it. Another caller might hold the lock.");
-        await lost.CancelledAsync(); // For multiple locks, a callback cancels a Lost token that was read earlier.
+        await lost.WaitForCancellationAsync(); // For multiple locks, a callback cancels a Lost token that was read earlier.
         (await lease.ReleaseAsync()).ShouldBeFalse();
         _locks.Held.ShouldBeEmpty();
     }
@@ -44,7 +44,7 @@ public sealed class LoseTests : IAsyncDisposable
     public async Task Lose_hands_off_the_lock_to_a_waiter_with_a_greater_token()
     {
         var lost = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var waiting = _locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan).WithPatience();
+        var waiting = _locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan).WithTestTimeout();
 
         _locks.Lose("order:42");
 
@@ -100,7 +100,7 @@ public sealed class LoseTests : IAsyncDisposable
             return Task.Delay(Timeout.InfiniteTimeSpan, stop);
         });
 
-        await Should.ThrowAsync<LockLostException>(() => running.WithPatience());
+        await Should.ThrowAsync<LockLostException>(() => running.WithTestTimeout());
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class LoseTests : IAsyncDisposable
     {
         var reader = await _locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero);
         using var otherHolder = _locks.Hold("catalog");
-        var upgrading = reader.TryUpgradeAsync(Timeout.InfiniteTimeSpan).WithPatience();
+        var upgrading = reader.TryUpgradeAsync(Timeout.InfiniteTimeSpan).WithTestTimeout();
 
         _locks.Lose("catalog");
 
@@ -157,9 +157,9 @@ public sealed class LoseTests : IAsyncDisposable
                 }
             });
 
-            var wasHeld = await lease.ReleaseAsync().WithPatience();
+            var wasHeld = await lease.ReleaseAsync().WithTestTimeout();
 
-            (await losing.WithPatience()).ShouldBe(!wasHeld);
+            (await losing.WithTestTimeout()).ShouldBe(!wasHeld);
         }
 
         (await _locks.Mutex("order:42").TryAcquireAsync()).ShouldNotBeNull();

@@ -45,7 +45,7 @@ public sealed class CompleteListTests
             cursor = page.Next;
             foreach (var name in names.Except(found).Take(moves < 12 ? 3 : 0))
             {
-                var slot = await cluster.SlotOfAsync(name);
+                var slot = await cluster.GetSlotAsync(name);
                 await UntilNodesAgreeAsync(cluster);
                 await cluster.MigrateSlotAsync(slot, await OtherNodeAsync(cluster, name));
                 moves++;
@@ -65,7 +65,7 @@ public sealed class CompleteListTests
         using var locks = Open(cluster.ConnectionString);
         using var impatient = Providers.Open(cluster.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(4));
         var names = await HoldAsync(locks, 10);
-        var slot = await cluster.SlotOfAsync(names[0]);
+        var slot = await cluster.GetSlotAsync(names[0]);
         var migration = await cluster.BeginMigrationAsync(slot, await OtherNodeAsync(cluster, names[0]));
         await migration.MoveKeysAsync();
 
@@ -73,7 +73,7 @@ public sealed class CompleteListTests
         (await Should.ThrowAsync<LockUnavailableException>(() => ListAsync(impatient))).Message.ShouldContain($"hash slot {slot}, because it is being moved");
         await migration.FinishAsync();
 
-        (await listing.WithPatience()).ShouldBe(names, ignoreOrder: true);
+        (await listing.WithTestTimeout()).ShouldBe(names, ignoreOrder: true);
     }
 
     [Theory]
@@ -83,7 +83,7 @@ public sealed class CompleteListTests
     public async Task Listing_restarts_on_a_server_that_is_promoted_between_two_pages(VendorTopology topology, bool hasInfo)
     {
         await using var redis = await VendorRedis.StartAsync(
-            new VendorProfile("failover", topology, hasInfo ? [] : [VendorRule.Refuse("INFO")]), withReplicas: true);
+            new VendorProfile("failover", topology, hasInfo ? [] : [VendorRule.Reject("INFO")]), withReplicas: true);
         using var locks = Open(redis.ConnectionString);
         var names = await HoldAsync(locks, 200);
         var first = await locks.Administration.ListAsync(size: 64);

@@ -32,48 +32,48 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
     public async Task Holder_is_notified_of_a_forced_release_before_its_next_renewal(string kind)
     {
-        var lease = await _peer.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await _peer.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var forced = (await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithPatience()).ShouldNotBeNull();
+        var forced = (await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();
 
         forced.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(lease.LeaseId);
         forced.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
-        await lease.Lost.CancelledAsync();
+        await lease.Lost.WaitForCancellationAsync();
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("an administrator force-released the lock");
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         await Server.UntilNothingIsLeftAsync();
     }
 
     [Fact]
     public async Task Forced_release_notifies_every_process_attached_to_a_detached_lease()
     {
-        var handle = await (await _peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(Ttl).WithPatience();
-        await using var here = await _peer.Locks.Attach(handle).HoldAsync().WithPatience();
-        await using var there = await _administrator.Locks.Attach(handle).HoldAsync().WithPatience();
+        var handle = await (await _peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(Ttl).WithTestTimeout();
+        await using var here = await _peer.Locks.Attach(handle).HoldAsync().WithTestTimeout();
+        await using var there = await _administrator.Locks.Attach(handle).HoldAsync().WithTestTimeout();
 
-        await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithPatience();
+        await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout();
 
-        await here.Lost.CancelledAsync();
-        await there.Lost.CancelledAsync();
-        (await _peer.Locks.Attach(handle).CheckAsync().WithPatience()).ShouldBeNull();
-        await Should.ThrowAsync<LockLostException>(() => _peer.Locks.Attach(handle).HoldAsync().WithPatience());
+        await here.Lost.WaitForCancellationAsync();
+        await there.Lost.WaitForCancellationAsync();
+        (await _peer.Locks.Attach(handle).CheckAsync().WithTestTimeout()).ShouldBeNull();
+        await Should.ThrowAsync<LockLostException>(() => _peer.Locks.Attach(handle).HoldAsync().WithTestTimeout());
     }
 
     [Theory]
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
     public async Task Waiters_acquire_the_lock_after_a_forced_release_and_ignore_its_notification(string kind)
     {
-        var lease = await _peer.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await _peer.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = _peer.Locks.ConflictingLock(kind, Name).AcquireAsync(Long).AsTask();
         var other = _administrator.Locks.ConflictingLock(kind, Name).AcquireAsync(Long).AsTask();
         await Server.UntilQueuedAsync(Key, entries: kind == "mutex" ? 1 : 2);
 
-        var forced = (await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithPatience()).ShouldNotBeNull();
+        var forced = (await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();
 
-        await lease.Lost.CancelledAsync();
-        foreach (var next in (await Task.WhenAny(waiting, other).WithPatience()) == waiting ? new[] { waiting, other } : [other, waiting])
+        await lease.Lost.WaitForCancellationAsync();
+        foreach (var next in (await Task.WhenAny(waiting, other).WithTestTimeout()) == waiting ? new[] { waiting, other } : [other, waiting])
         {
-            await using var granted = await next.WithPatience();
+            await using var granted = await next.WithTestTimeout();
             granted.FencingToken.ShouldBeGreaterThan(forced.FencingToken);
             granted.ThrowIfLost();
         }
@@ -85,14 +85,14 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     [Fact]
     public async Task Forced_release_notifies_all_readers_and_reports_at_most_MaxHolders_of_them()
     {
-        var readers = await Task.WhenAll(Enumerable.Range(0, 120).Select(_ => _peer.Locks.ReadLock(Name).AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
+        var readers = await Task.WhenAll(Enumerable.Range(0, 120).Select(_ => _peer.Locks.ReadLock(Name).AcquireAsync(TimeSpan.Zero).AsTask())).WithTestTimeout();
 
-        var forced = (await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithPatience()).ShouldNotBeNull();
+        var forced = (await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();
 
         forced.Holders.Count.ShouldBe(ILockAdministration.MaxHolders);
         foreach (var reader in readers)
         {
-            await reader.Lost.CancelledAsync();
+            await reader.Lost.WaitForCancellationAsync();
             await reader.DisposeAsync();
         }
 
@@ -103,14 +103,14 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     public async Task Forced_release_leaves_a_key_that_is_not_a_lock_unchanged()
     {
         await Server.CliAsync("SET", Key, "somebody's");
-        (await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.ForceReleaseAsync(Name).WithPatience()))
+        (await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()))
             .Name.Value.ShouldBe(Name);
-        await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.FindAsync(Name).WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.FindAsync(Name).WithTestTimeout());
 
         await Server.CliAsync("DEL", Key);
         await Server.CliAsync("HSET", Key, "field", "somebody's");
-        await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.ForceReleaseAsync(Name).WithPatience());
-        await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.FindAsync(Name).WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout());
+        await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.FindAsync(Name).WithTestTimeout());
         (await Server.CliAsync("HGET", Key, "field")).Text.ShouldBe("somebody's");
     }
 }

@@ -21,14 +21,14 @@ public sealed class LegacyForcedReleaseTests : DedicatedRedisTestBase
     public async Task Forced_release_by_the_first_release_is_detected_by_a_current_holder(int database)
     {
         await using var peer = await OpenAsync(database);
-        await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await using var administrator = await Server.ConnectAsync();
         await administrator.SendAsync("SELECT", database.ToString(CultureInfo.InvariantCulture));
 
         await administrator.SendAsync("DEL", Key);
         await PublishAsync(administrator, lease);
 
-        await lease.Lost.CancelledAsync();
+        await lease.Lost.WaitForCancellationAsync();
     }
 
     [Fact]
@@ -36,14 +36,14 @@ public sealed class LegacyForcedReleaseTests : DedicatedRedisTestBase
     public async Task Forced_release_by_the_first_release_in_another_database_does_not_affect_the_lease()
     {
         await using var peer = await OpenAsync(database: 1);
-        await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var before = await Server.ScriptsRunAsync();
 
         await using (var administrator = await Server.ConnectAsync())
             await PublishAsync(administrator, lease);
 
         await Server.UntilScriptRunAsync(before);
-        await peer.Locks.Administration.FindAsync(Name).WithPatience(); // Redis replies to this call after the previous check.
+        await peer.Locks.Administration.FindAsync(Name).WithTestTimeout(); // Redis replies to this call after the previous check.
         lease.ThrowIfLost();
     }
 
@@ -54,9 +54,9 @@ public sealed class LegacyForcedReleaseTests : DedicatedRedisTestBase
         await using var peer = await OpenAsync(database: 3);
         await using var holder = await Server.ConnectAsync();
         await holder.SendAsync("SUBSCRIBE", Channel);
-        await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var forced = (await peer.Locks.Administration.ForceReleaseAsync(Name).WithPatience()).ShouldNotBeNull();
+        var forced = (await peer.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();
 
         string[] messages = [(await holder.ReadAsync()).Texts[2]!, (await holder.ReadAsync()).Texts[2]!];
         messages[0].ShouldBe($"v2 3 {forced.FencingToken} {Key}");

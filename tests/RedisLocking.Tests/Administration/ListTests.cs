@@ -21,9 +21,9 @@ public sealed class ListTests : DedicatedRedisTestBase
     [Fact]
     public async Task Listing_omits_keys_that_are_not_locks()
     {
-        await using var lease = await _peer.Locks.Mutex("order:1").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await _peer.Locks.Mutex("order:1").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = Task.Run(() => _peer.Locks.ReadLock("order:2").AcquireAsync(TimeSpan.Zero).AsTask());
-        await using var reader = await waiting.WithPatience();
+        await using var reader = await waiting.WithTestTimeout();
         foreach (var key in (string[])["locks:{order:3}", "locks:{}", "locks:{order:4}:queue", "locks:order:5}", "other:{order:6}"])
             await Server.CliAsync("SET", key, "somebody's");
 
@@ -49,7 +49,7 @@ public sealed class ListTests : DedicatedRedisTestBase
         var pages = 0;
         do
         {
-            var page = await Administration.ListAsync("stays:", cursor, size: 500).WithPatience();
+            var page = await Administration.ListAsync("stays:", cursor, size: 500).WithTestTimeout();
             names.UnionWith(page.Locks.Select(info => info.Name.Value));
             cursor = page.Next;
             pages++;
@@ -57,7 +57,7 @@ public sealed class ListTests : DedicatedRedisTestBase
         while (cursor is not null);
 
         await enough.CancelAsync();
-        await coming.WithPatience();
+        await coming.WithTestTimeout();
         names.Count.ShouldBe(10_000);
         pages.ShouldBeGreaterThan(10);
     }
@@ -67,9 +67,9 @@ public sealed class ListTests : DedicatedRedisTestBase
     public async Task Scan_for_one_page_is_bounded_when_few_names_match()
     {
         await HoldAsync("many", 50_000);
-        await using var lease = await _peer.Locks.Mutex("rare").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await _peer.Locks.Mutex("rare").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var first = await Administration.ListAsync("rare").WithPatience();
+        var first = await Administration.ListAsync("rare").WithTestTimeout();
 
         first.Next.ShouldNotBeNull();
         (await Administration.ListAllAsync("rare").ToArrayAsync()).Select(info => info.Name.Value).Distinct().ShouldBe(["rare"]);
@@ -78,10 +78,10 @@ public sealed class ListTests : DedicatedRedisTestBase
     [Fact]
     public async Task FindAsync_omits_expired_holders_that_have_not_been_removed_yet()
     {
-        await using var lasting = await _peer.Locks.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lasting = await _peer.Locks.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Server.CliAsync("ZADD", "locks:{smtp}", "1", "v1/dead/1/aaaaaaaaaaaa/1s5");
 
-        var found = (await Administration.FindAsync("smtp").WithPatience()).ShouldNotBeNull();
+        var found = (await Administration.FindAsync("smtp").WithTestTimeout()).ShouldNotBeNull();
 
         (found.HolderCount, found.Permits, found.Type).ShouldBe((1, 5, LockType.Semaphore));
         found.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(lasting.LeaseId);

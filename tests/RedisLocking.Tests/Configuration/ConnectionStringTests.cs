@@ -13,11 +13,11 @@ public sealed class ConnectionStringTests
     [InlineData("redis://locks:p:q@127.0.0.1:7000", "127.0.0.1:7000", "locks", "p:q", false, null)]
     [InlineData("redis://default:secret@[::1]:7000", "[::1]:7000", null, "secret", false, null)]
     [InlineData(" redis://cache:6379 \n", "cache:6379", null, null, false, null)]
-    public void Read_Address_HasItsParts(string text, string server, string? user, string? password, bool ssl, int? database)
+    public void Redis_URL_is_parsed_into_its_parts(string text, string server, string? user, string? password, bool ssl, int? database)
     {
         var options = ConnectionString.Read(text);
 
-        ServersOf(text).ShouldBe([server]);
+        GetServers(text).ShouldBe([server]);
         (options.User, options.Password, options.Ssl, options.DefaultDatabase).ShouldBe((user, password, ssl, database));
     }
 
@@ -31,10 +31,10 @@ public sealed class ConnectionStringTests
     [InlineData("a:6379,password=\"quoted\"", "\"quoted\"", "a:6379")]
     [InlineData("a:6379,password=secret,b:6379", "secret", "a:6379", "b:6379")]
     [InlineData("password=secret,127.0.0.1", "secret", "127.0.0.1:0")]
-    public void Read_Password_IsWhole(string text, string password, params string[] servers)
+    public void Password_in_a_connection_string_is_parsed_completely(string text, string password, params string[] servers)
     {
         ConnectionString.Read(text).Password.ShouldBe(password);
-        ServersOf(text).ShouldBe(servers);
+        GetServers(text).ShouldBe(servers);
     }
 
     [Theory]
@@ -45,13 +45,13 @@ public sealed class ConnectionStringTests
     [InlineData("redis://user:secret@", "redis://user:password@host:6379/0")]
     [InlineData("redis://a/secret", "database")]
     [InlineData("redis://a?ssl=secret", "host:6379,option=value")]
-    public void Read_AmbiguousOrUnknown_ShowsTheRightFormAndNoSecret(string text, string expected)
+    public void Error_for_an_invalid_connection_string_shows_the_format_but_not_the_password(string text, string expected)
     {
-        var refused = Should.Throw<FormatException>(() => ConnectionString.Read(text));
+        var exception = Should.Throw<FormatException>(() => ConnectionString.Read(text));
 
-        refused.Message.ShouldContain(expected);
-        refused.Message.ShouldNotContain("sec,");
-        refused.Message.ShouldNotContain("secret");
+        exception.Message.ShouldContain(expected);
+        exception.Message.ShouldNotContain("sec,");
+        exception.Message.ShouldNotContain("secret");
     }
 
     [Theory]
@@ -63,7 +63,7 @@ public sealed class ConnectionStringTests
     public void Parse_keeps_the_valid_servers_and_reports_other_entries(string text, bool isMalformed, params string[] servers)
     {
         ConnectionString.Parse(text).IsMalformed.ShouldBe(isMalformed);
-        ServersOf(text).ShouldBe(servers);
+        GetServers(text).ShouldBe(servers);
     }
 
     // Only newer clients can parse sentinelPassword, so the test supplies the parsed options.
@@ -78,5 +78,5 @@ public sealed class ConnectionStringTests
     }
 
     // Port 0 means that the client uses the default port.
-    private static IEnumerable<string> ServersOf(string text) => ConnectionString.Read(text).EndPoints.Select(EndPointText.Of);
+    private static IEnumerable<string> GetServers(string text) => ConnectionString.Read(text).EndPoints.Select(EndPointText.Format);
 }

@@ -13,8 +13,8 @@ public sealed class DefaultTurnTests
     [InlineData("Ttl", "00:00:10", 25)]
     [InlineData("LocalPassBudget", "00:00:00.002", 0)]
     [InlineData("MaxTurn", "00:00:00", 0)]
-    public void AddRedisLocks_has_them_unless_the_configuration_chooses(string? option, string? value, int milliseconds) =>
-        MaxTurnOf(builder =>
+    public void AddRedisLocks_enables_MaxTurn_unless_the_configuration_overrides_it(string? option, string? value, int milliseconds) =>
+        GetMaxTurn(builder =>
         {
             if (option is not null)
                 builder.Configuration[$"RedisLocking:{option}"] = value;
@@ -22,19 +22,19 @@ public sealed class DefaultTurnTests
         }).ShouldBe(milliseconds);
 
     [Fact]
-    public void A_budget_that_is_set_in_code_keeps_its_meaning()
+    public void Setting_LocalPassBudget_in_code_disables_the_default_MaxTurn()
     {
-        static void Choose(RedisLockOptions options) => options.LocalPassBudget = new RedisLockOptions().LocalPassBudget;
+        static void SetBudget(RedisLockOptions options) => options.LocalPassBudget = new RedisLockOptions().LocalPassBudget;
 
-        MaxTurnOf(builder => builder.AddRedisLocks(configure: Choose)).ShouldBe(0);
-        MaxTurnOf(builder => builder.AddRedisLocks().Services.Configure<RedisLockOptions>(Choose)).ShouldBe(0);
-        MaxTurnOf(builder => builder.AddRedisLocks().Services.PostConfigure<RedisLockOptions>(Choose)).ShouldBe(0);
+        GetMaxTurn(builder => builder.AddRedisLocks(configure: SetBudget)).ShouldBe(0);
+        GetMaxTurn(builder => builder.AddRedisLocks().Services.Configure<RedisLockOptions>(SetBudget)).ShouldBe(0);
+        GetMaxTurn(builder => builder.AddRedisLocks().Services.PostConfigure<RedisLockOptions>(SetBudget)).ShouldBe(0);
     }
 
     [Fact]
-    public void AddRedisLocking_does_not_have_them() => MaxTurnOf(builder => builder.Services.AddRedisLocking("localhost")).ShouldBe(0);
+    public void AddRedisLocking_does_not_enable_MaxTurn() => GetMaxTurn(builder => builder.Services.AddRedisLocking("localhost")).ShouldBe(0);
 
-    private static double MaxTurnOf(Action<IHostApplicationBuilder> setUp)
+    private static double GetMaxTurn(Action<IHostApplicationBuilder> setUp)
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Configuration["ConnectionStrings:Redis"] = "localhost";

@@ -13,11 +13,11 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
     private readonly string _prefix = Providers.NewPrefix();
 
     [Fact]
-    public async Task From_a_connection_string() =>
-        await WorksAsync(services => services.AddRedisLocking(redis.Server.ConnectionString, options => options.KeyPrefix = _prefix));
+    public async Task Provider_can_be_registered_with_a_connection_string() =>
+        await AssertProviderWorksAsync(services => services.AddRedisLocking(redis.Server.ConnectionString, options => options.KeyPrefix = _prefix));
 
     [Fact]
-    public async Task From_a_configuration_section()
+    public async Task Provider_can_be_registered_with_a_configuration_section()
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?>
         {
@@ -26,7 +26,7 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
             ["Locks:Ttl"] = "00:00:10",
         }).Build();
 
-        await WorksAsync(services => services.AddRedisLocking(configuration.GetSection("Locks")), longestTtl: 10_000);
+        await AssertProviderWorksAsync(services => services.AddRedisLocking(configuration.GetSection("Locks")), maxTtl: 10_000);
     }
 
     [Fact]
@@ -43,31 +43,31 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task From_the_multiplexer_that_the_application_registered()
+    public async Task Provider_uses_the_registered_multiplexer_and_does_not_close_it()
     {
         using var multiplexer = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
-        await WorksAsync(services => services.AddSingleton<IConnectionMultiplexer>(multiplexer).AddRedisLocking(options => options.KeyPrefix = _prefix));
+        await AssertProviderWorksAsync(services => services.AddSingleton<IConnectionMultiplexer>(multiplexer).AddRedisLocking(options => options.KeyPrefix = _prefix));
 
         multiplexer.IsConnected.ShouldBeTrue("the application's connection is not ours to close");
     }
 
     [Fact]
-    public async Task From_the_connection_strings_of_the_configuration()
+    public async Task Provider_falls_back_to_the_Redis_connection_string_in_the_configuration()
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("ConnectionStrings:Redis", redis.Server.ConnectionString)]).Build();
 
-        await WorksAsync(services => services.AddSingleton<IConfiguration>(configuration).AddRedisLocking(options => options.KeyPrefix = _prefix));
+        await AssertProviderWorksAsync(services => services.AddSingleton<IConfiguration>(configuration).AddRedisLocking(options => options.KeyPrefix = _prefix));
     }
 
     [Fact]
-    public async Task From_a_factory()
+    public async Task Provider_can_be_registered_with_a_connection_factory()
     {
         using var multiplexer = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
-        await WorksAsync(services => services.AddRedisLocking(_ => multiplexer, options => options.KeyPrefix = _prefix));
+        await AssertProviderWorksAsync(services => services.AddRedisLocking(_ => multiplexer, options => options.KeyPrefix = _prefix));
     }
 
     [Fact]
-    public async Task Keyed_providers_have_their_own_options()
+    public async Task Keyed_providers_have_separate_options()
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddKeyedRedisLocking("a", redis.Server.ConnectionString, options => options.KeyPrefix = _prefix + "a");
@@ -85,7 +85,7 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_bad_option_stops_the_start_and_is_named()
+    public async Task Startup_fails_with_the_name_of_an_invalid_option()
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddRedisLocking(redis.Server.ConnectionString, options => options.Ttl = TimeSpan.FromMilliseconds(1));
@@ -97,7 +97,7 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public void No_connection_at_all_is_said_when_the_provider_is_made()
+    public void Resolving_the_provider_throws_if_no_connection_is_configured()
     {
         using var services = new ServiceCollection().AddRedisLocking().BuildServiceProvider();
 
@@ -105,7 +105,7 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task An_absent_Redis_does_not_stop_the_start()
+    public async Task Unavailable_Redis_does_not_prevent_startup()
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddRedisLocking("127.0.0.1:1", options => options.OperationDeadline = TimeSpan.FromMilliseconds(300));
@@ -117,15 +117,15 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
         await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("order:42").TryAcquireAsync());
     }
 
-    private async Task WorksAsync(Action<IServiceCollection> add, int longestTtl = 30_000)
+    private async Task AssertProviderWorksAsync(Action<IServiceCollection> add, int maxTtl = 30_000)
     {
         var builder = Host.CreateApplicationBuilder();
         add(builder.Services);
         using (var host = builder.Build())
         {
             await host.StartAsync();
-            var lease = await host.Services.GetRequiredService<ILockProvider>().Mutex("order:42").AcquireAsync(Patience.ForCall);
-            (await redis.Server.CliAsync("PTTL", $"{_prefix}:{{order:42}}")).Number.ShouldBeInRange(1, longestTtl);
+            var lease = await host.Services.GetRequiredService<ILockProvider>().Mutex("order:42").AcquireAsync(TestTimeouts.ServerCall);
+            (await redis.Server.CliAsync("PTTL", $"{_prefix}:{{order:42}}")).Number.ShouldBeInRange(1, maxTtl);
             await lease.DisposeAsync();
             await host.StopAsync();
         }

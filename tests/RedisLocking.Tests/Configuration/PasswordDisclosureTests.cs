@@ -75,7 +75,7 @@ public sealed class PasswordDisclosureTests(SpellingServerFixture redis) : IClas
         };
         await using var locks = new RedisLockProvider(options, loggerFactory: log);
 
-        await locks.UntilRefusedAsync(explanation);
+        await locks.UntilUnavailableAsync(explanation);
 
         var error = await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAsync());
         error.ToString().ShouldNotContain(Marker);

@@ -21,7 +21,7 @@ public sealed class PasswordFileTests : IDisposable
     [InlineData("\n", "utf-8")]
     [InlineData("\r\n\r\n", "utf-8")]
     [InlineData("\r\n", "utf-16")]
-    public void Line_ends_and_a_byte_order_mark_are_no_part_of_the_password(string end, string encoding)
+    public void Line_endings_and_a_byte_order_mark_are_removed_from_a_password_file(string end, string encoding)
     {
         File.WriteAllText(Path, " pä,ss=\"word\" " + end, Encoding.GetEncoding(encoding));
 
@@ -33,26 +33,26 @@ public sealed class PasswordFileTests : IDisposable
     [InlineData("", "is empty; it must contain the password.")]
     [InlineData(" \r\n", "is empty; it must contain the password.")]
     [InlineData("user\nsecret\n", "has multiple lines; it must contain only the password.")]
-    public void A_file_without_one_password_is_refused_by_its_name(string? content, string expected)
+    public void Invalid_password_file_is_rejected_with_its_path(string? content, string expected)
     {
         if (content is not null)
             File.WriteAllText(Path, content);
 
-        RefusalOf(Path).ShouldContain($"PasswordFile cannot be used: the file '{Path}' {expected}");
+        GetError(Path).ShouldContain($"PasswordFile cannot be used: the file '{Path}' {expected}");
     }
 
     [Fact]
-    public void A_folder_an_empty_path_and_a_large_file_are_refused()
+    public void Folder_empty_path_and_large_file_are_rejected_as_a_password_file()
     {
         File.WriteAllText(Path, new string('x', 100_000));
 
-        RefusalOf(Path).ShouldContain("is too long for a password");
-        RefusalOf(_folder).ShouldContain("is a folder");
-        RefusalOf("").ShouldContain("it must be the path of a file, or null");
+        GetError(Path).ShouldContain("is too long for a password");
+        GetError(_folder).ShouldContain("is a folder");
+        GetError("").ShouldContain("it must be the path of a file, or null");
     }
 
     [Fact]
-    public void A_configuration_section_sets_it()
+    public void PasswordFile_is_read_from_a_configuration_section()
     {
         var section = new ConfigurationBuilder().AddInMemoryCollection([new("PasswordFile", Path)]).Build();
         using var services = new ServiceCollection().AddRedisLocking(section).BuildServiceProvider();
@@ -61,6 +61,6 @@ public sealed class PasswordFileTests : IDisposable
             .Message.ShouldContain($"'{Path}' does not exist");
     }
 
-    private static string RefusalOf(string path) =>
+    private static string GetError(string path) =>
         Should.Throw<ArgumentException>(() => new RedisLockProvider(new RedisLockOptions { ConnectionString = "127.0.0.1:1", PasswordFile = path })).Message;
 }

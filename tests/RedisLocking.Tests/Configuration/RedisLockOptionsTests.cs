@@ -6,7 +6,7 @@ namespace RedisLocking.Tests.Configuration;
 [Tier.Unit]
 public sealed class RedisLockOptionsTests
 {
-    public static TheoryData<string, Action<RedisLockOptions>> Unusable => new()
+    public static TheoryData<string, Action<RedisLockOptions>> InvalidOptions => new()
     {
         { "Ttl", options => options.Ttl = TimeSpan.FromMilliseconds(99) },
         { "Ttl", options => options.Ttl = TimeSpan.FromHours(24) + TimeSpan.FromTicks(1) },
@@ -33,8 +33,8 @@ public sealed class RedisLockOptionsTests
     };
 
     [Theory]
-    [MemberData(nameof(Unusable), DisableDiscoveryEnumeration = true)]
-    public void Provider_UnusableOption_NamesItAndNeverRepeatsASecret(string option, Action<RedisLockOptions> set)
+    [MemberData(nameof(InvalidOptions), DisableDiscoveryEnumeration = true)]
+    public void Error_for_an_invalid_option_includes_its_name_but_no_secret(string option, Action<RedisLockOptions> set)
     {
         var options = new RedisLockOptions { ConnectionString = "localhost" };
         set(options);
@@ -47,7 +47,7 @@ public sealed class RedisLockOptionsTests
 
     [Fact]
     [Tier.System]
-    public void Provider_ReplicaAcksWithAQuorum_NamesBoth()
+    public void ReplicaAcks_cannot_be_combined_with_Quorum()
     {
         var options = new RedisLockOptions { Quorum = ["a", "b", "c"], ReplicaAcks = 1 };
 
@@ -57,7 +57,7 @@ public sealed class RedisLockOptionsTests
     }
 
     [Fact]
-    public void Provider_ReplicaAcksOnAConnectionThatIsPassedIn_AsksForAConnectionString()
+    public void ReplicaAcks_requires_a_connection_string_even_if_a_connection_is_passed_in()
     {
         var connection = Substitute.For<IConnectionMultiplexer>();
 
@@ -67,7 +67,7 @@ public sealed class RedisLockOptionsTests
     }
 
     [Fact]
-    public async Task Provider_OptionsChangedLater_KeepsWhatItWasGiven()
+    public async Task Provider_ignores_later_changes_to_its_options()
     {
         var options = new RedisLockOptions { ConnectionString = "localhost" };
         await using var locks = new RedisLockProvider(options);

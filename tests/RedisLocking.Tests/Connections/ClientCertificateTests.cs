@@ -16,30 +16,30 @@ public sealed class ClientCertificateTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task The_callback_sets_the_authority_and_the_certificate_and_both_are_needed()
+    public async Task Mutual_TLS_requires_ConfigureClient_to_set_both_the_CA_and_the_client_certificate()
     {
-        using var authority = MakeAuthority();
+        using var authority = CreateAuthority();
         Issue(authority, "redis");
         Issue(authority, "client");
         var port = await FreePortAsync();
         await using var server = await RedisServer.StartAsync(new RedisServerOptions
         {
-            ExtraArguments = ["--tls-port", $"{port}", "--tls-cert-file", In("redis.crt"), "--tls-key-file",
-                In("redis.key"), "--tls-ca-cert-file", In("ca.crt"), "--tls-auth-clients", "yes"],
+            ExtraArguments = ["--tls-port", $"{port}", "--tls-cert-file", GetPath("redis.crt"), "--tls-key-file",
+                GetPath("redis.key"), "--tls-ca-cert-file", GetPath("ca.crt"), "--tls-auth-clients", "yes"],
         });
-        using var certificate = X509Certificate2.CreateFromPemFile(In("client.crt"), In("client.key"));
+        using var certificate = X509Certificate2.CreateFromPemFile(GetPath("client.crt"), GetPath("client.key"));
 
         await using var both = Open(Clients.LongDeadline, Trust, Identify);
         await both.LockAsync();
         await Eventually.BecomesTrueAsync(
-            async () => (await server.OurConnectionsAsync()).Any(line => !line.Contains(" sub=0 ", StringComparison.Ordinal)), "messages arrive too");
+            async () => (await server.GetLibraryConnectionsAsync()).Any(line => !line.Contains(" sub=0 ", StringComparison.Ordinal)), "messages arrive too");
 
         await using var untrusting = Open(TimeSpan.FromMilliseconds(500), Identify);
-        await untrusting.UntilRefusedAsync("the TLS handshake with Redis failed");
+        await untrusting.UntilUnavailableAsync("the TLS handshake with Redis failed");
         await using var anonymous = Open(TimeSpan.FromMilliseconds(500), Trust);
         (await anonymous.CanLockAsync()).ShouldBeFalse();
 
-        void Trust(ConfigurationOptions client) => client.TrustIssuer(In("ca.crt"));
+        void Trust(ConfigurationOptions client) => client.TrustIssuer(GetPath("ca.crt"));
         void Identify(ConfigurationOptions client) => client.CertificateSelection += (_, _, _, _, _) => certificate;
 
         RedisLockProvider Open(TimeSpan deadline, params Action<ConfigurationOptions>[] steps) => Providers.Open(
@@ -54,15 +54,15 @@ public sealed class ClientCertificateTests : IDisposable
         return placeholder.Port;
     }
 
-    private string In(string name) => Path.Combine(_folder, name);
+    private string GetPath(string name) => Path.Combine(_folder, name);
 
-    private X509Certificate2 MakeAuthority()
+    private X509Certificate2 CreateAuthority()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=Private CA", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
         var authority = request.CreateSelfSigned(_now.AddDays(-2), _now.AddDays(2));
-        File.WriteAllText(In("ca.crt"), authority.ExportCertificatePem());
+        File.WriteAllText(GetPath("ca.crt"), authority.ExportCertificatePem());
         return authority;
     }
 
@@ -75,7 +75,7 @@ public sealed class ClientCertificateTests : IDisposable
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
         using var issued = request.Create(authority, _now.AddDays(-1), _now.AddDays(1), RandomNumberGenerator.GetBytes(8));
-        File.WriteAllText(In($"{name}.crt"), issued.ExportCertificatePem());
-        File.WriteAllText(In($"{name}.key"), key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(GetPath($"{name}.crt"), issued.ExportCertificatePem());
+        File.WriteAllText(GetPath($"{name}.key"), key.ExportPkcs8PrivateKeyPem());
     }
 }

@@ -18,8 +18,8 @@ public sealed class ClientClosingTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _server = await RedisServer.StartAsync();
-        var connection = RedisConnection.To($"{_server.Endpoint},connectTimeout=30000", new MonotonicClock(_time), NullLogger.Instance);
-        var client = await connection.OpenAsync().WithPatience();
+        var connection = RedisConnection.Create($"{_server.Endpoint},connectTimeout=30000", new MonotonicClock(_time), NullLogger.Instance);
+        var client = await connection.OpenAsync().WithTestTimeout();
         _server.Pause();
         _call = client.GetDatabase().ExecuteAsync("EVAL", "return 7", 0);
         _closing = connection.DisposeAsync().AsTask();
@@ -28,17 +28,17 @@ public sealed class ClientClosingTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Fact]
-    public async Task A_call_that_is_answered_in_time_completes()
+    public async Task Pending_call_completes_if_its_reply_arrives_while_the_connection_is_closing()
     {
         _time.Advance(TimeSpan.FromSeconds(1));
         _server.Resume();
 
-        ((int)await _call.WithPatience()).ShouldBe(7);
-        await _closing.WithPatience();
+        ((int)await _call.WithTestTimeout()).ShouldBe(7);
+        await _closing.WithTestTimeout();
     }
 
     [Fact]
-    public async Task A_silent_server_does_not_keep_the_connection_open()
+    public async Task Connection_closes_even_if_the_server_does_not_respond()
     {
         await Eventually.BecomesTrueAsync(
             () =>

@@ -11,10 +11,10 @@ namespace RedisLocking.Tests.Connections;
 internal static class Clients
 {
     /// <summary>A deadline that exceeds the time to replace a client on a busy machine, so that a failed call indicates a bug.</summary>
-    public static readonly TimeSpan LongDeadline = Patience.ForCall;
+    public static readonly TimeSpan LongDeadline = TestTimeouts.ServerCall;
 
     public static RedisConnection Connect(string connectionString, ClientCredentials credentials = default) =>
-        RedisConnection.To(connectionString, new MonotonicClock(TimeProvider.System), NullLogger.Instance, credentials);
+        RedisConnection.Create(connectionString, new MonotonicClock(TimeProvider.System), NullLogger.Instance, credentials);
 
     /// <summary>Creates an asynchronous callback for <c>ConfigureClient</c>.</summary>
     public static Func<ConfigurationOptions, CancellationToken, Task> Configuring(Action<ConfigurationOptions> configure) => async (client, _) =>
@@ -28,7 +28,7 @@ internal static class Clients
         (await (await locks.Mutex(name).AcquireAsync(TimeSpan.Zero)).ReleaseAsync()).ShouldBeTrue();
 
     /// <summary>Waits until an acquire attempt fails with a message that contains the specified text.</summary>
-    public static Task UntilRefusedAsync(this ILockProvider locks, string text) => Eventually.BecomesTrueAsync(
+    public static Task UntilUnavailableAsync(this ILockProvider locks, string text) => Eventually.BecomesTrueAsync(
         async () => (await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAsync())).Message.Contains(text, StringComparison.Ordinal),
         $"the error contains '{text}'");
 
@@ -36,14 +36,14 @@ internal static class Clients
     public static Task UntilSpareReachesAsync(this RedisConnection connection, RedisServer server) => Eventually.BecomesTrueAsync(
         async () =>
         {
-            var asking = connection.Spare!.Connected?.GetServers()[0].InfoRawAsync("server") ?? Task.FromResult<string?>(null);
-            await ((Task)asking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return asking.IsCompletedSuccessfully && ServerQuestion.Field(await asking, "tcp_port") == $"{server.Port}";
+            var query = connection.Spare!.Connected?.GetServers()[0].InfoRawAsync("server") ?? Task.FromResult<string?>(null);
+            await ((Task)query).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return query.IsCompletedSuccessfully && ServerQuery.GetField(await query, "tcp_port") == $"{server.Port}";
         },
         "the spare client reaches the server");
 
     /// <summary>Returns the <c>CLIENT LIST</c> lines of the library-managed clients.</summary>
-    public static async Task<string[]> OurConnectionsAsync(this RedisServer server) =>
+    public static async Task<string[]> GetLibraryConnectionsAsync(this RedisServer server) =>
         [.. (await server.CliAsync("CLIENT", "LIST")).Text!.Split('\n').Where(line => line.Contains(" name=RedisLocking ", StringComparison.Ordinal))];
 
     /// <summary>Closes the connection that a <c>CLIENT LIST</c> line describes.</summary>

@@ -8,23 +8,23 @@ namespace RedisLocking.Tests.Connections;
 public sealed class ClosedClientTests
 {
     [Fact]
-    public async Task A_provider_is_closed_after_the_connection_that_it_was_given()
+    public async Task Provider_can_be_disposed_after_the_application_closes_its_connection()
     {
         await using var server = await RedisServer.StartAsync();
         var application = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString);
         var locks = new RedisLockProvider(application);
         await using (await locks.Mutex("used").AcquireAsync(TimeSpan.FromSeconds(30)))
-            await ListensAsync(server);
+            await UntilSubscribedAsync(server);
 
         await application.CloseAsync();
 
-        await locks.DisposeAsync().AsTask().WithPatience();
+        await locks.DisposeAsync().AsTask().WithTestTimeout();
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_lock_on_a_client_that_the_application_has_disposed_names_the_remedy(bool wasUsed)
+    public async Task Error_for_a_disposed_application_client_includes_the_remedy(bool wasUsed)
     {
         await using var server = await RedisServer.StartAsync();
         var application = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString);
@@ -38,23 +38,23 @@ public sealed class ClosedClientTests
     }
 
     [Fact]
-    public async Task Who_observes_is_told_that_the_provider_was_closed_where_its_connection_was_closed_before()
+    public async Task Observer_is_notified_of_provider_disposal_even_if_the_connection_was_closed_first()
     {
         await using var server = await RedisServer.StartAsync();
         var application = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString);
         var locks = new RedisLockProvider(application);
-        await using var told = locks.Election("billing").ObserveAsync().GetAsyncEnumerator();
-        (await told.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
-        await ListensAsync(server);
+        await using var changes = locks.Election("billing").ObserveAsync().GetAsyncEnumerator();
+        (await changes.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
+        await UntilSubscribedAsync(server);
 
-        var next = told.MoveNextAsync().AsTask();
+        var next = changes.MoveNextAsync().AsTask();
         await application.CloseAsync();
-        await locks.DisposeAsync().AsTask().WithPatience();
+        await locks.DisposeAsync().AsTask().WithTestTimeout();
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => next.WithPatience())).Message.ShouldContain("The provider was closed");
+        (await Should.ThrowAsync<LockUnavailableException>(() => next.WithTestTimeout())).Message.ShouldContain("The provider was closed");
     }
 
-    private static Task ListensAsync(RedisServer server) => Eventually.BecomesTrueAsync(
+    private static Task UntilSubscribedAsync(RedisServer server) => Eventually.BecomesTrueAsync(
         async () => (await server.CliAsync("PUBSUB", "CHANNELS", "locks:*")).Texts.Any(),
         "the provider listens");
 }

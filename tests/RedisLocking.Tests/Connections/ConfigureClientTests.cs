@@ -13,7 +13,7 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
     private static readonly TimeSpan ShortDeadline = TimeSpan.FromMilliseconds(300);
 
     [Fact]
-    public async Task A_callback_that_throws_is_named_and_tried_again_but_not_for_each_call()
+    public async Task Failing_ConfigureClient_is_reported_and_retried_at_a_limited_rate()
     {
         var calls = 0;
         var isDown = true;
@@ -23,16 +23,16 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
             Interlocked.Increment(ref calls);
             return Volatile.Read(ref isDown) ? throw thrown : Task.CompletedTask;
         });
-        var began = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
 
         for (var attempt = 0; attempt < 20; attempt++)
         {
-            var refused = await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAsync());
-            refused.Message.ShouldContain("ConfigureClient threw HttpRequestException: The token service is down");
-            refused.GetBaseException().ShouldBeSameAs(thrown);
+            var exception = await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAsync());
+            exception.Message.ShouldContain("ConfigureClient threw HttpRequestException: The token service is down");
+            exception.GetBaseException().ShouldBeSameAs(thrown);
         }
 
-        calls.ShouldBeLessThanOrEqualTo(1 + (int)(2 * TimeProvider.System.GetElapsedTime(began).TotalSeconds));
+        calls.ShouldBeLessThanOrEqualTo(1 + (int)(2 * TimeProvider.System.GetElapsedTime(startedAt).TotalSeconds));
         Volatile.Write(ref isDown, false);
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
     }
@@ -40,7 +40,7 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_callback_that_hangs_is_named_and_cancelled_and_tried_again(bool blocksItsThread)
+    public async Task Hanging_ConfigureClient_is_reported_canceled_and_retried(bool blocksItsThread)
     {
         using var end = new ManualResetEventSlim();
         var first = new TaskCompletionSource<CancellationToken>();
@@ -56,26 +56,26 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
             ShortDeadline,
             ",connectTimeout=3000");
 
-        await locks.UntilRefusedAsync("ConfigureClient has not completed yet");
+        await locks.UntilUnavailableAsync("ConfigureClient has not completed yet");
 
-        await (await first.Task).CancelledAsync();
+        await (await first.Task).WaitForCancellationAsync();
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
         end.Set();
     }
 
     [Fact]
-    public async Task A_callback_that_takes_too_long_names_the_timeout()
+    public async Task Error_for_a_slow_ConfigureClient_includes_the_timeout()
     {
         await using var locks = Open((_, cancellation) => Task.Delay(Timeout.Infinite, cancellation), settings: ",connectTimeout=200");
 
-        await locks.UntilRefusedAsync("ConfigureClient did not complete within 0.2 s, the connectTimeout of the connection string");
+        await locks.UntilUnavailableAsync("ConfigureClient did not complete within 0.2 s, the connectTimeout of the connection string");
     }
 
     [Theory]
     [InlineData(nameof(ConfigurationOptions.EndPoints))]
     [InlineData(nameof(ConfigurationOptions.ServiceName))]
     [InlineData(nameof(ConfigurationOptions.DefaultDatabase))]
-    public async Task A_callback_must_not_lead_a_client_elsewhere(string changed)
+    public async Task ConfigureClient_cannot_change_the_servers_or_the_database(string changed)
     {
         await using var locks = Open(Clients.Configuring(client =>
         {
@@ -85,11 +85,11 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
             client.DefaultDatabase = changed == nameof(client.DefaultDatabase) ? 3 : null;
         }));
 
-        await locks.UntilRefusedAsync("ConfigureClient changed EndPoints, ServiceName or DefaultDatabase");
+        await locks.UntilUnavailableAsync("ConfigureClient changed EndPoints, ServiceName or DefaultDatabase");
     }
 
     [Fact]
-    public async Task A_channel_prefix_of_the_callback_does_not_hide_messages()
+    public async Task Channel_prefix_from_ConfigureClient_is_ignored()
     {
         var prefix = Providers.NewPrefix();
         await using var locks = Providers.Open(redis.Server, options =>
@@ -102,7 +102,7 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task A_client_whose_first_login_is_refused_is_replaced_without_a_call()
+    public async Task Client_whose_first_login_is_rejected_is_replaced_without_a_call()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "right" });
         var password = "expired";
@@ -117,7 +117,7 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
 
     /// <summary>Simulates how Microsoft.Azure.StackExchangeRedis renews its access tokens.</summary>
     [Fact]
-    public async Task Defaults_that_supply_the_token_get_every_client_and_can_log_it_in_again()
+    public async Task Options_provider_receives_every_client_and_can_reauthenticate_it()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "of the default user" });
         using var password = await RotatingPassword.CreateAsync(server);

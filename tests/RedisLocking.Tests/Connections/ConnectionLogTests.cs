@@ -8,7 +8,7 @@ namespace RedisLocking.Tests.Connections;
 public sealed class ConnectionLogTests
 {
     [Fact]
-    public async Task A_connection_is_called_restored_only_after_it_was_lost()
+    public async Task Connection_is_logged_as_restored_only_after_it_was_lost()
     {
         await using var server = await RedisServer.StartAsync();
         using var log = new RecordedLog(LogLevel.Information);
@@ -27,8 +27,8 @@ public sealed class ConnectionLogTests
         async Task UseAsync(Func<Task>? meanwhile = null)
         {
             using var locks = new RedisLockProvider(
-                new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = Patience.ForCall }, loggerFactory: log);
-            await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+                new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall }, loggerFactory: log);
+            await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
             await Eventually.BecomesTrueAsync(
                 async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number > 0, "it is connected for messages too");
             if (meanwhile is not null)

@@ -9,7 +9,7 @@ namespace RedisLocking.Tests.Connections;
 [Tier.Redis]
 public sealed class EvictionWarningTests : IDisposable
 {
-    private const string Cure = "Set maxmemory-policy to noeviction.";
+    private const string Advice = "Set maxmemory-policy to noeviction.";
 
     private readonly RecordedLog _log = new(LogLevel.Warning);
 
@@ -20,7 +20,7 @@ public sealed class EvictionWarningTests : IDisposable
     [InlineData("allkeys-lfu", "100mb", true)]
     [InlineData("volatile-lru", "0", false)]
     [InlineData("noeviction", "100mb", false)]
-    public async Task A_policy_that_evicts_is_a_warning_if_there_is_a_limit(string policy, string limit, bool warns)
+    public async Task Eviction_policy_causes_a_warning_only_if_there_is_a_memory_limit(string policy, string limit, bool warns)
     {
         await using var server = await StartAsync(policy, limit);
         await using (var locks = Open(server.ConnectionString))
@@ -31,19 +31,19 @@ public sealed class EvictionWarningTests : IDisposable
             {
                 (await UntilWarnedAsync(locks)).ShouldBe(
                     $"Redis has the maxmemory-policy {policy} at {server.Endpoint}. "
-                    + $"When its memory is full, it can evict a lock that is held, and grant it to a second holder. {Cure}");
+                    + $"When its memory is full, it can evict a lock that is held, and grant it to a second holder. {Advice}");
             }
             else
             {
-                (await WarningOfAsync(locks)).ShouldBeNull();
+                (await GetEvictionWarningAsync(locks)).ShouldBeNull();
             }
         }
 
-        _log.Count(Cure).ShouldBe(warns ? 1 : 0);
+        _log.Count(Advice).ShouldBe(warns ? 1 : 0);
     }
 
     [Fact]
-    public async Task A_limit_that_the_server_does_not_show_counts_as_one()
+    public async Task Eviction_warning_is_reported_if_the_server_hides_its_memory_limit()
     {
         await using var server = await StartAsync("volatile-lru", "0");
         await using var proxy = ReplyEdits.StartProxy(server.Port, ("\nmaxmemory:", "\nsomething:"));
@@ -56,7 +56,7 @@ public sealed class EvictionWarningTests : IDisposable
 
     [Fact]
     [Tier.System]
-    public async Task A_server_that_comes_back_is_asked_again_and_logged_once_for_each_policy()
+    public async Task Restarted_server_is_checked_again_and_each_eviction_policy_is_logged_once()
     {
         await using var server = await RedisServer.StartAsync();
         await using (var locks = Open(server.ConnectionString))
@@ -65,15 +65,15 @@ public sealed class EvictionWarningTests : IDisposable
             foreach (var policy in (string[])["volatile-lru", "noeviction", "volatile-lru"])
             {
                 await server.RestartAsync("--maxmemory", "100mb", "--maxmemory-policy", policy);
-                await Eventually.BecomesTrueAsync(async () => await WarningOfAsync(locks) is null == (policy == "noeviction"), $"{policy} is noticed");
+                await Eventually.BecomesTrueAsync(async () => await GetEvictionWarningAsync(locks) is null == (policy == "noeviction"), $"{policy} is noticed");
             }
         }
 
-        _log.Count(Cure).ShouldBe(1);
+        _log.Count(Advice).ShouldBe(1);
     }
 
     [Fact]
-    public async Task A_health_check_notices_later_that_the_policy_was_corrected()
+    public async Task Eviction_warning_is_cleared_after_the_policy_is_corrected()
     {
         var time = new ManualTime();
         await using var server = await StartAsync("volatile-lru", "100mb");
@@ -84,25 +84,25 @@ public sealed class EvictionWarningTests : IDisposable
         await server.CliAsync("CONFIG", "SET", "maxmemory-policy", "noeviction");
         time.Advance(TimeSpan.FromSeconds(30));
 
-        (await WarningOfAsync(locks).WithPatience()).ShouldBeNull();
+        (await GetEvictionWarningAsync(locks).WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
-    public async Task A_refused_INFO_is_no_error()
+    public async Task Eviction_check_ignores_a_rejected_INFO_command()
     {
         await using var server = await StartAsync("volatile-lru", "100mb");
         await server.CliAsync("ACL", "SETUSER", "locks", "on", ">secret", "~*", "&*", "+@all", "-info");
         await using (var locks = Open($"{server.Endpoint},user=locks,password=secret"))
         {
             await locks.LockAsync();
-            (await WarningOfAsync(locks)).ShouldBeNull();
+            (await GetEvictionWarningAsync(locks)).ShouldBeNull();
         }
 
         _log.Lines.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task An_applications_client_needs_no_AllowAdmin()
+    public async Task Eviction_check_works_on_an_application_client_without_AllowAdmin()
     {
         await using var server = await StartAsync("volatile-lru", "100mb");
         await using var application = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString);
@@ -115,11 +115,11 @@ public sealed class EvictionWarningTests : IDisposable
 
     [Fact]
     [Tier.System]
-    public async Task Each_primary_of_a_Cluster_counts_and_no_replica()
+    public async Task Eviction_check_covers_Cluster_primaries_but_not_replicas()
     {
         await using var cluster = await RedisCluster.StartAsync();
-        var (seed, primary) = (await cluster.PrimaryOfAsync(0), await cluster.PrimaryOfAsync(RedisCluster.Slots - 1));
-        foreach (var node in (RedisServer[])[primary, await cluster.ReplicaOfAsync(seed)])
+        var (seed, primary) = (await cluster.GetPrimaryAsync(0), await cluster.GetPrimaryAsync(RedisCluster.Slots - 1));
+        foreach (var node in (RedisServer[])[primary, await cluster.GetReplicaAsync(seed)])
         {
             await node.CliAsync("CONFIG", "SET", "maxmemory", "100mb");
             await node.CliAsync("CONFIG", "SET", "maxmemory-policy", "volatile-ttl");
@@ -133,7 +133,7 @@ public sealed class EvictionWarningTests : IDisposable
 
     [Fact]
     [Tier.System]
-    public async Task Each_server_of_a_quorum_counts()
+    public async Task Eviction_check_covers_each_server_of_a_quorum()
     {
         await using var first = await RedisServer.StartAsync();
         await using var second = await RedisServer.StartAsync();
@@ -149,12 +149,12 @@ public sealed class EvictionWarningTests : IDisposable
     private static Task<RedisServer> StartAsync(string policy, string limit) =>
         RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", limit, "--maxmemory-policy", policy] });
 
-    private static Task<string?> WarningOfAsync(ILockProvider locks) => ProviderFeatures.From(locks).GetWarningAsync(CancellationToken.None);
+    private static Task<string?> GetEvictionWarningAsync(ILockProvider locks) => ProviderFeatures.From(locks).GetWarningAsync(CancellationToken.None);
 
     private static async Task<string> UntilWarnedAsync(ILockProvider locks)
     {
         string? warning = null;
-        await Eventually.BecomesTrueAsync(async () => (warning = await WarningOfAsync(locks)) is not null, "there is a warning");
+        await Eventually.BecomesTrueAsync(async () => (warning = await GetEvictionWarningAsync(locks)) is not null, "there is a warning");
         return warning!;
     }
 

@@ -22,8 +22,8 @@ public sealed class LoadingServerTests
 
         var loading = server.CliAsync("DEBUG", "RELOAD");
         await Eventually.BecomesTrueAsync(async () => !await locks.CanLockAsync(), "the server is loading");
-        await locks.UntilRefusedAsync("Redis is loading the dataset");
-        await locks.UntilRefusedAsync("Redis is loading the dataset");
+        await locks.UntilUnavailableAsync("Redis is loading the dataset");
+        await locks.UntilUnavailableAsync("Redis is loading the dataset");
 
         log.Lines.Where(line => line.Contains("failed: Loading", StringComparison.Ordinal)).ShouldBeEmpty();
         await server.KillAsync();

@@ -8,14 +8,14 @@ namespace RedisLocking.Tests.Connections;
 [Tier.System]
 public sealed class OneNameFailoverTests : IAsyncLifetime
 {
-    private RedisBehindOneName _redis = null!;
+    private SingleEndpointRedis _redis = null!;
 
-    public async ValueTask InitializeAsync() => _redis = await RedisBehindOneName.StartAsync();
+    public async ValueTask InitializeAsync() => _redis = await SingleEndpointRedis.StartAsync();
 
     public ValueTask DisposeAsync() => _redis.DisposeAsync();
 
     [Fact]
-    public async Task The_first_call_of_an_idle_provider_is_granted_and_no_connection_stays_with_the_former_primary()
+    public async Task First_call_after_a_DNS_failover_succeeds_and_no_connection_stays_on_the_previous_primary()
     {
         using var log = new RecordedLog(LogLevel.Information);
         await using var locks = new RedisLockProvider(
@@ -25,12 +25,12 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
         await _redis.FailoverAsync();
 
         await locks.LockAsync();
-        await Eventually.BecomesTrueAsync(async () => (await _redis.Former.OurConnectionsAsync()).Length == 0, "the former primary has no connection left");
+        await Eventually.BecomesTrueAsync(async () => (await _redis.InitialPrimary.GetLibraryConnectionsAsync()).Length == 0, "the former primary has no connection left");
         await Eventually.BecomesTrueAsync(() => log.Count("was replaced, because it reached no primary") == 1, "the replacement is logged");
     }
 
     [Fact]
-    public async Task A_replicated_lease_is_renewed_and_its_waiter_hears_of_the_release()
+    public async Task Lease_is_renewed_and_its_waiter_is_notified_after_a_DNS_failover()
     {
         var ttl = TimeSpan.FromSeconds(9);
         await using var holder = Open(options => options.Ttl = ttl);
@@ -43,33 +43,33 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
         var expiry = await ExpiryAsync();
         await Eventually.BecomesTrueAsync(async () => await ExpiryAsync() > expiry + 1000, "the lease is renewed on the new primary");
         await Eventually.BecomesTrueAsync(
-            async () => (await _redis.Next.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both have subscribed there");
+            async () => (await _redis.InitialReplica.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both have subscribed there");
         waiting.IsCompleted.ShouldBeFalse();
         (await held.ReleaseAsync()).ShouldBeTrue();
-        (await waiting.WithPatience()).FencingToken.ShouldBeGreaterThan(held.FencingToken);
+        (await waiting.WithTestTimeout()).FencingToken.ShouldBeGreaterThan(held.FencingToken);
 
-        async Task<long> ExpiryAsync() => (await _redis.Next.CliAsync("PTTL", "locks:{a}")).Number + Environment.TickCount64;
+        async Task<long> ExpiryAsync() => (await _redis.InitialReplica.CliAsync("PTTL", "locks:{a}")).Number + Environment.TickCount64;
     }
 
     [Fact]
-    public async Task Connections_that_are_cut_while_the_name_is_stale_move_when_the_name_does()
+    public async Task Client_moves_to_the_new_primary_when_a_stale_DNS_name_is_updated()
     {
         await using var locks = Open(options => options.OperationDeadline = TimeSpan.FromMilliseconds(500));
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "it is connected");
 
         await _redis.SwapRolesAsync();
-        await _redis.Former.CliAsync("CLIENT", "KILL", "TYPE", "normal");
-        await _redis.Former.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
-        await locks.UntilRefusedAsync("only a replica responds");
-        _redis.Name.ServerPort = _redis.Next.Port;
+        await _redis.InitialPrimary.CliAsync("CLIENT", "KILL", "TYPE", "normal");
+        await _redis.InitialPrimary.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
+        await locks.UntilUnavailableAsync("only a replica responds");
+        _redis.Name.ServerPort = _redis.InitialReplica.Port;
 
         // The search continues without further calls.
-        await Eventually.BecomesTrueAsync(async () => (await _redis.Former.OurConnectionsAsync()).Length == 0, "the former primary has no connection left");
+        await Eventually.BecomesTrueAsync(async () => (await _redis.InitialPrimary.GetLibraryConnectionsAsync()).Length == 0, "the former primary has no connection left");
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
     }
 
     [Fact]
-    public async Task An_attempt_to_reach_a_primary_that_has_vanished_does_not_hold_up_the_next_one()
+    public async Task Attempt_to_reach_an_unresponsive_primary_does_not_delay_the_next_attempt()
     {
         await using var locks = Providers.Open($"{_redis.Name.Endpoint},connectTimeout=120000");
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "it is connected");
@@ -79,13 +79,13 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
         _redis.Name.ServerPort = vanished.Port;
         (await locks.CanLockAsync()).ShouldBeFalse();
 
-        _redis.Name.ServerPort = _redis.Next.Port;
+        _redis.Name.ServerPort = _redis.InitialReplica.Port;
 
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
     }
 
     [Fact]
-    public async Task The_client_that_waits_for_replicas_moves_too()
+    public async Task ReplicaAcks_client_moves_to_the_new_primary_after_a_DNS_failover()
     {
         await using var locks = Open(options => (options.ReplicaAcks, options.ReplicaTimeout) = (1, TimeSpan.FromSeconds(10)));
         await locks.LockAsync();
@@ -96,13 +96,13 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_observer_leaves_a_former_primary_that_still_answers_its_reads()
+    public async Task Observer_leaves_a_previous_primary_that_still_serves_reads()
     {
         await using var observer = Open();
         await using var changes = observer.Election("e").ObserveAsync().GetAsyncEnumerator();
-        (await changes.MoveNextAsync().WithPatience()).ShouldBeTrue();
+        (await changes.MoveNextAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await _redis.LeaveFormerBehindAsync();
+        await _redis.FailoverWithStaleReplicaAsync();
         await using var candidate = Open();
         await using var leadership = await candidate.Election("e").CampaignAsync("new");
 
@@ -112,28 +112,28 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_spare_client_follows_a_first_one_that_has_reached_the_new_primary_by_itself()
+    public async Task Spare_client_follows_a_main_client_that_reconnected_to_the_new_primary()
     {
         await using var connection = Clients.Connect(_redis.Name.Endpoint);
         var first = await connection.OpenAsync();
         var id = (long)await first.GetDatabase().ExecuteAsync("CLIENT", "ID");
-        await connection.UntilSpareReachesAsync(_redis.Former);
+        await connection.UntilSpareReachesAsync(_redis.InitialPrimary);
 
         await _redis.FailoverAsync();
-        await _redis.Former.CloseAsync($"id={id}");
+        await _redis.InitialPrimary.CloseAsync($"id={id}");
 
-        await connection.UntilSpareReachesAsync(_redis.Next);
+        await connection.UntilSpareReachesAsync(_redis.InitialReplica);
     }
 
     [Fact]
-    public async Task An_applications_client_stays_and_the_error_names_the_cure()
+    public async Task Application_client_stays_on_the_previous_primary_and_the_error_includes_the_remedy()
     {
         await using var application = await ConnectionMultiplexer.ConnectAsync(_redis.Name.Endpoint);
         await using var locks = new RedisLockProvider(application, new RedisLockOptions { OperationDeadline = TimeSpan.FromMilliseconds(500) });
 
         await _redis.FailoverAsync();
 
-        await locks.UntilRefusedAsync("set ConnectionString");
+        await locks.UntilUnavailableAsync("set ConnectionString");
     }
 
     private RedisLockProvider Open(Action<RedisLockOptions>? configure = null) => Providers.Open(_redis.Name.Endpoint, options =>

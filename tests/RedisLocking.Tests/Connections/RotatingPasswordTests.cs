@@ -10,7 +10,7 @@ namespace RedisLocking.Tests.Connections;
 [Tier.System]
 public sealed class RotatingPasswordTests : IAsyncLifetime
 {
-    private static readonly RedisServerOptions Closed = new() { Password = "of the default user" };
+    private static readonly RedisServerOptions Protected = new() { Password = "of the default user" };
 
     private RedisServer _server = null!;
     private RotatingPassword _password = null!;
@@ -19,7 +19,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync(Closed);
+        _server = await RedisServer.StartAsync(Protected);
         _password = await RotatingPassword.CreateAsync(_server);
     }
 
@@ -33,7 +33,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_password_that_rotates_loses_no_lease_and_fails_no_call(bool fromFile)
+    public async Task Password_rotation_loses_no_lease_and_fails_no_call(bool fromFile)
     {
         var pause = TimeSpan.FromSeconds(double.Parse(Environment.GetEnvironmentVariable("ROTATION_SECONDS") ?? "1.5", CultureInfo.InvariantCulture));
         await using var locks = Providers.Open(ConnectionString, options =>
@@ -55,7 +55,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_refused_login_is_named_in_the_error_and_in_the_log_until_the_file_has_the_new_password()
+    public async Task Rejected_login_is_reported_until_the_file_has_the_new_password()
     {
         using var log = new RecordedLog(LogLevel.Debug);
         var options =
@@ -65,18 +65,18 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
 
         await _password.ExpireAsync();
 
-        await locks.UntilRefusedAsync(
+        await locks.UntilUnavailableAsync(
             $"Redis rejected the login, because the user or the password from PasswordFile '{_password.FilePath}' is missing, wrong or expired");
         await Eventually.BecomesTrueAsync(() => log.Count("A new Redis client could not connect") > 0, "the rejection is logged");
         File.Delete(_password.FilePath);
-        await locks.UntilRefusedAsync($"PasswordFile cannot be used: the file '{_password.FilePath}' does not exist");
+        await locks.UntilUnavailableAsync($"PasswordFile cannot be used: the file '{_password.FilePath}' does not exist");
         await _password.RotateAsync();
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired again");
         log.Count("pass,word").ShouldBe(0);
     }
 
     [Fact]
-    public async Task A_refused_password_of_the_connection_string_is_named_too()
+    public async Task Rejected_password_from_the_connection_string_is_reported()
     {
         await using var locks = Providers.Open(
             $"{ConnectionString},password=\"{_password.Current}\"", options => options.OperationDeadline = TimeSpan.FromMilliseconds(500));
@@ -84,11 +84,11 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
 
         await _password.RotateAsync();
 
-        await locks.UntilRefusedAsync("Redis rejected the login, because the user or the password from the connection string");
+        await locks.UntilUnavailableAsync("Redis rejected the login, because the user or the password from the connection string");
     }
 
     [Fact]
-    public async Task The_spare_client_is_replaced_if_only_its_login_is_refused()
+    public async Task Spare_client_is_replaced_if_only_its_login_is_rejected()
     {
         await using var connection = Clients.Connect(ConnectionString, new ClientCredentials(PasswordFile: null, From(_password)));
         var first = await connection.OpenAsync();
@@ -104,12 +104,12 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_client_that_waits_for_replicas_gets_the_password()
+    public async Task ReplicaAcks_client_uses_the_rotated_password()
     {
         await using var replica = await RedisServer.StartAsync(
-            new RedisServerOptions { ExtraArguments = ["--replicaof", "127.0.0.1", $"{_server.Port}", "--masterauth", Closed.Password!] });
+            new RedisServerOptions { ExtraArguments = ["--replicaof", "127.0.0.1", $"{_server.Port}", "--masterauth", Protected.Password!] });
         await _server.CliAsync("CONFIG", "SET", "repl-diskless-sync-delay", "0");
-        await Eventually.BecomesTrueAsync(() => replica.IsAsync("slave"), "the replica follows");
+        await Eventually.BecomesTrueAsync(() => replica.HasRoleAsync("slave"), "the replica follows");
         await using var locks = Providers.Open(ConnectionString, options =>
             (options.PasswordFile, options.ReplicaAcks, options.ReplicaTimeout, options.OperationDeadline) =
                 (_password.FilePath, 1, TimeSpan.FromSeconds(10), Clients.LongDeadline));
@@ -121,10 +121,10 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_client_for_messages_beside_an_applications_client_gets_the_password()
+    public async Task Message_client_that_supplements_an_application_client_uses_the_rotated_password()
     {
         await using var application = await ConnectionMultiplexer.ConnectAsync(
-            $"{_server.Endpoint},user=default,password={Closed.Password},channelPrefix=shop:");
+            $"{_server.Endpoint},user=default,password={Protected.Password},channelPrefix=shop:");
         await using var locks = new RedisLockProvider(application, new RedisLockOptions
         {
             OperationDeadline = Clients.LongDeadline,
@@ -143,10 +143,10 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Each_server_of_a_quorum_gets_the_password()
+    public async Task Each_server_of_a_quorum_uses_the_rotated_password()
     {
-        await using var second = await RedisServer.StartAsync(Closed);
-        await using var third = await RedisServer.StartAsync(Closed);
+        await using var second = await RedisServer.StartAsync(Protected);
+        await using var third = await RedisServer.StartAsync(Protected);
         RedisServer[] servers = [_server, second, third];
         using var password = await RotatingPassword.CreateAsync(servers);
         await using var locks = new RedisQuorumLockProvider(new RedisLockOptions
@@ -165,12 +165,12 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Sentinels_and_their_primary_get_the_password()
+    public async Task Sentinels_and_their_primary_use_the_rotated_password()
     {
-        await using var sentinel = await RedisServer.StartAsync(Closed with
+        await using var sentinel = await RedisServer.StartAsync(Protected with
         {
-            SentinelConfiguration = [$"requirepass \"{Closed.Password}\"",
-                $"sentinel monitor locking 127.0.0.1 {_server.Port} 1", $"sentinel auth-pass locking \"{Closed.Password}\""],
+            SentinelConfiguration = [$"requirepass \"{Protected.Password}\"",
+                $"sentinel monitor locking 127.0.0.1 {_server.Port} 1", $"sentinel auth-pass locking \"{Protected.Password}\""],
         });
         using var password = await RotatingPassword.CreateAsync(_server, sentinel);
         await using var locks = Providers.Open($"{sentinel.Endpoint},serviceName=locking,user={RotatingPassword.User}", options =>
@@ -178,7 +178,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "it is connected");
 
         await password.ExpireAsync();
-        await locks.UntilRefusedAsync("rejected the login");
+        await locks.UntilUnavailableAsync("rejected the login");
         await password.RotateAsync();
 
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired again");
@@ -192,6 +192,6 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     {
         await password.RotateAsync();
         foreach (var server in servers)
-            await Eventually.BecomesTrueAsync(async () => (await server.OurConnectionsAsync()).Length > 0, "a client has the new password");
+            await Eventually.BecomesTrueAsync(async () => (await server.GetLibraryConnectionsAsync()).Length > 0, "a client has the new password");
     }
 }

@@ -12,21 +12,21 @@ namespace RedisLocking.Tests.Connections;
 public sealed class StuckClientTests
 {
     [Fact]
-    public async Task One_that_has_forgotten_its_connection_is_replaced_and_who_listens_listens_on_the_next()
+    public async Task Stuck_client_is_replaced_and_callbacks_receive_the_new_client()
     {
         await using var server = await RedisServer.StartAsync();
-        await ReplacesTheStuckClientAsync(server.ConnectionString);
+        await AssertStuckClientIsReplacedAsync(server.ConnectionString);
     }
 
     [Fact]
-    public async Task One_of_a_primary_that_Sentinels_name_is_replaced_too()
+    public async Task Stuck_client_of_a_Sentinel_primary_is_replaced()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
-        await ReplacesTheStuckClientAsync(redis.SentinelConnectionString);
+        await AssertStuckClientIsReplacedAsync(redis.SentinelConnectionString);
     }
 
     [Fact]
-    public async Task Connections_that_carry_nothing_any_more_are_replaced_and_what_is_held_stays_held()
+    public async Task Frozen_connections_are_replaced_without_losing_a_lease()
     {
         await using var server = await RedisServer.StartAsync();
         await using var network = TcpProxy.Start(server.Port);
@@ -42,7 +42,7 @@ public sealed class StuckClientTests
     }
 
     [Fact]
-    public async Task A_server_that_was_away_is_left_with_the_connections_of_one_provider()
+    public async Task No_extra_connections_remain_after_an_outage()
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server, options => options.OperationDeadline = TimeSpan.FromSeconds(5));
@@ -53,40 +53,40 @@ public sealed class StuckClientTests
         await server.RestartAsync();
 
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync("after"), "the server is reached again", TimeSpan.FromMinutes(1));
-        await Eventually.BecomesTrueAsync(async () => await ConnectionsAsync(server) == 3,
+        await Eventually.BecomesTrueAsync(async () => await CountConnectionsAsync(server) == 3,
             "one connection for calls, one for messages and one for renewals are left", TimeSpan.FromMinutes(1));
         (await locks.CanLockAsync("later")).ShouldBeTrue();
     }
 
     [Fact]
-    public async Task An_applications_own_client_is_never_replaced()
+    public async Task Stuck_application_client_is_never_replaced()
     {
         await using var server = await RedisServer.StartAsync();
         using var application = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString, options => options.BacklogPolicy = BacklogPolicy.FailFast);
-        await using var locks = new RedisLockProvider(application, new RedisLockOptions { OperationDeadline = ServerQuestion.AnswerTimeout * 5 });
+        await using var locks = new RedisLockProvider(application, new RedisLockOptions { OperationDeadline = ServerQuery.ReplyTimeout * 5 });
         (await locks.CanLockAsync("before")).ShouldBeTrue();
-        var connections = await ConnectionsAsync(server);
+        var connections = await CountConnectionsAsync(server);
 
-        await ForgetfulClient.ForgetConnectionAsync(application);
+        await StuckClient.DropConnectionAsync(application);
 
         (await locks.CanLockAsync("after")).ShouldBeFalse();
-        (await ConnectionsAsync(server)).ShouldBe(connections);
+        (await CountConnectionsAsync(server)).ShouldBe(connections);
     }
 
-    private static async Task ReplacesTheStuckClientAsync(string connectionString)
+    private static async Task AssertStuckClientIsReplacedAsync(string connectionString)
     {
-        await using var connection = RedisConnection.To(connectionString, new MonotonicClock(TimeProvider.System), NullLogger.Instance);
-        var heardOn = new ConcurrentQueue<IConnectionMultiplexer>();
-        connection.WhenOpened(heardOn.Enqueue);
+        await using var connection = RedisConnection.Create(connectionString, new MonotonicClock(TimeProvider.System), NullLogger.Instance);
+        var openedClients = new ConcurrentQueue<IConnectionMultiplexer>();
+        connection.WhenOpened(openedClients.Enqueue);
         var stuck = await OpenAsync(connection);
 
-        await ForgetfulClient.ForgetConnectionAsync(stuck);
-        connection.LookForPrimary();
+        await StuckClient.DropConnectionAsync(stuck);
+        connection.SearchForPrimary();
 
-        await Eventually.BecomesTrueAsync(() => heardOn.Count > 1, "another client took the place of the stuck one");
+        await Eventually.BecomesTrueAsync(() => openedClients.Count > 1, "another client took the place of the stuck one");
         var next = await connection.OpenAsync();
-        await next.GetDatabase().PingAsync().WithPatience();
-        heardOn.ShouldBe([stuck, next]);
+        await next.GetDatabase().PingAsync().WithTestTimeout();
+        openedClients.ShouldBe([stuck, next]);
     }
 
     // Newly started Sentinels might not respond immediately.
@@ -103,6 +103,6 @@ public sealed class StuckClientTests
     }
 
     /// <summary>Counts the server's connections, excluding the one that sends the query.</summary>
-    private static async Task<int> ConnectionsAsync(RedisServer server) =>
+    private static async Task<int> CountConnectionsAsync(RedisServer server) =>
         (await server.CliAsync("CLIENT", "LIST")).Text!.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length - 1;
 }

@@ -30,52 +30,52 @@ public sealed class ThreadedStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_awaits_a_read_goes_on_outside_of_the_thread_pool()
+    public async Task Read_continuations_run_outside_the_thread_pool()
     {
         await using var stream = new ThreadedStream(_client);
         await _server.SendAsync(new byte[] { 1, 2, 3 });
 
-        (await Task.Run(() => ReadAsync(stream, 3)).WithPatience()).ShouldBe([(1, false), (2, false), (3, false)]);
+        (await Task.Run(() => ReadAsync(stream, 3)).WithTestTimeout()).ShouldBe([(1, false), (2, false), (3, false)]);
     }
 
     [Fact]
-    public async Task A_peer_that_closes_ends_the_stream_and_one_that_is_closed_here_fails()
+    public async Task Read_returns_zero_after_the_peer_closes_and_throws_after_disposal()
     {
         var stream = new ThreadedStream(_client);
         var buffer = new byte[1];
         var ended = stream.ReadAsync(buffer).AsTask();
         _server.Shutdown(SocketShutdown.Send);
-        (await ended.WithPatience()).ShouldBe(0);
+        (await ended.WithTestTimeout()).ShouldBe(0);
 
         await stream.DisposeAsync();
-        await Should.ThrowAsync<ObjectDisposedException>(() => stream.ReadAsync(buffer).AsTask().WithPatience());
+        await Should.ThrowAsync<ObjectDisposedException>(() => stream.ReadAsync(buffer).AsTask().WithTestTimeout());
     }
 
     [Fact]
-    public async Task Closing_the_stream_ends_a_read_that_waits()
+    public async Task Disposing_the_stream_fails_a_pending_read()
     {
         var stream = new ThreadedStream(_client);
         var waiting = stream.ReadAsync(new byte[1]).AsTask();
 
         await stream.DisposeAsync();
 
-        await Should.ThrowAsync<Exception>(() => waiting.WithPatience());
+        await Should.ThrowAsync<Exception>(() => waiting.WithTestTimeout());
         waiting.IsFaulted.ShouldBeTrue();
     }
 
     [Fact]
-    public async Task Its_first_use_is_told_once()
+    public async Task Stream_callback_runs_once_at_the_first_synchronous_write()
     {
-        var told = 0;
-        var stream = new ThreadedStream(_client, () => told++);
+        var callCount = 0;
+        var stream = new ThreadedStream(_client, () => callCount++);
         await stream.WriteAsync(new byte[] { 1 });
-        told.ShouldBe(0);
+        callCount.ShouldBe(0);
 
         stream.Write([2]);
         stream.Write([3]);
         await stream.DisposeAsync();
 
-        told.ShouldBe(1);
+        callCount.ShouldBe(1);
     }
 
     private static async Task<List<(int Value, bool OnPool)>> ReadAsync(ThreadedStream stream, int count)

@@ -20,46 +20,46 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
 
     [Theory]
     [MemberData(nameof(KindsAndErrors))]
-    public async Task An_acquire_that_the_client_fails_after_it_ran_gets_its_lock(string kind, bool cancels)
+    public async Task Acquisition_succeeds_if_the_client_fails_the_call_after_the_script_ran(string kind, bool cancels)
     {
         await using var client = await ConnectAsync();
         await using var locks = Open(client, cancels, deadline: TimeSpan.FromSeconds(30));
         _failuresLeft = 3;
 
-        var lease = await locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await Server.KeysAsync()).ShouldBe(["locks:token"]);
     }
 
     [Theory]
     [MemberData(nameof(KindsAndErrors))]
-    public async Task A_wait_ends_whatever_the_client_throws(string kind, bool cancels)
+    public async Task Wait_fails_as_unavailable_for_any_client_exception(string kind, bool cancels)
     {
         await using var client = await ConnectAsync();
         await using var locks = Open(client, cancels, deadline: TimeSpan.FromSeconds(1));
-        await using var holder = await Peer.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await Peer.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         _failuresLeft = int.MaxValue;
 
-        await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAs(kind, "job").TryAcquireAsync(TimeSpan.FromSeconds(2)).WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAs(kind, "job").TryAcquireAsync(TimeSpan.FromSeconds(2)).WithTestTimeout());
 
         _failuresLeft = 0;
         await holder.DisposeAsync();
-        await using var next = await locks.LockAs(kind, "job").AcquireAsync(Ttl).WithPatience();
+        await using var next = await locks.LockAs(kind, "job").AcquireAsync(Ttl).WithTestTimeout();
     }
 
     [Fact]
-    public async Task Nothing_is_sent_after_its_deadline()
+    public async Task Call_is_not_sent_after_its_deadline()
     {
         await using var client = await ConnectAsync();
         var clock = new MonotonicClock(new ManualTime());
         var sent = 0;
-        var counted = UnreliableClient.Around(client, answer =>
+        var counted = UnreliableClient.Around(client, reply =>
         {
             sent++;
-            return answer;
+            return reply;
         });
-        await using var connection = RedisConnection.Of(counted, clock, NullLogger.Instance);
+        await using var connection = RedisConnection.FromClient(counted, clock, NullLogger.Instance);
         await connection.OpenAsync();
         var runner = new ScriptRunner(connection, new KeySpace("locks"), clock);
 
@@ -71,16 +71,16 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
 
     [Fact]
     [Tier.System]
-    public async Task The_spare_client_is_replaced_with_the_first()
+    public async Task Spare_client_is_replaced_together_with_the_main_client()
     {
         await using var network = TcpProxy.Start(Server.Port);
-        await using var connection = RedisConnection.To(network.Endpoint, new MonotonicClock(TimeProvider.System), NullLogger.Instance);
-        await connection.OpenAsync().WithPatience();
+        await using var connection = RedisConnection.Create(network.Endpoint, new MonotonicClock(TimeProvider.System), NullLogger.Instance);
+        await connection.OpenAsync().WithTestTimeout();
         await Eventually.BecomesTrueAsync(() => connection.Spare!.Connected is not null, "the spare client is connected");
         var silent = connection.Spare!.Connected;
 
         network.FreezeConnections();
-        connection.OnUnanswered();
+        connection.OnNoReply();
 
         await Eventually.BecomesTrueAsync(() => connection.Spare.Connected is { } spare && spare != silent, "there is another spare client");
     }
@@ -90,9 +90,9 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
     private RedisLockProvider Open(IConnectionMultiplexer client, bool cancels, TimeSpan deadline) => new(
         UnreliableClient.Around(client, async call =>
         {
-            var answer = await call;
+            var reply = await call;
             if (Interlocked.Decrement(ref _failuresLeft) < 0)
-                return answer;
+                return reply;
             throw cancels ? new TaskCanceledException() : new InvalidOperationException("Reading is not allowed after reader was completed.");
         }),
         new RedisLockOptions { Ttl = Ttl, OperationDeadline = deadline });

@@ -30,7 +30,7 @@ public sealed class UnrecognizedClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Our_clients_know_the_Cluster_before_the_first_call()
+    public async Task Library_clients_recognize_the_Cluster_before_the_first_call()
     {
         await using var connection = Clients.Connect(ConnectionString);
 
@@ -40,7 +40,7 @@ public sealed class UnrecognizedClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Our_clients_get_to_know_a_Cluster_that_was_down_at_the_start()
+    public async Task Library_clients_recognize_a_Cluster_that_was_down_at_startup()
     {
         await _node.KillAsync();
         await using var connection = Clients.Connect(ConnectionString);
@@ -52,13 +52,13 @@ public sealed class UnrecognizedClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_applications_client_of_version_2_is_misled_and_the_diagnosis_names_the_cure()
+    public async Task Diagnosis_recommends_RESP3_if_a_version_2_application_client_misses_the_Cluster()
     {
         await using var application = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
 
         var isMisled = typeof(ConnectionMultiplexer).Assembly.GetName().Version!.Major < 3;
         KnowsCluster(application).ShouldBe(!isMisled);
-        (ClientView.Diagnose(application, isOurs: false) ?? "").Contains("protocol=resp3", StringComparison.Ordinal).ShouldBe(isMisled);
+        (ClientView.Diagnose(application, isLibraryManaged: false) ?? "").Contains("protocol=resp3", StringComparison.Ordinal).ShouldBe(isMisled);
     }
 
     private static bool KnowsCluster(IConnectionMultiplexer? client) => client?.GetServers()[0] is { IsConnected: true, ServerType: ServerType.Cluster };

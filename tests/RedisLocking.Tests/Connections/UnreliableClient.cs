@@ -14,7 +14,7 @@ public class UnreliableClient : DispatchProxy
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Invoke(_inner, args) switch
     {
         IDatabase database => Wrap(database, _change),
-        Task<RedisResult> answer => _change(answer),
+        Task<RedisResult> reply => _change(reply),
         var other => other,
     };
 

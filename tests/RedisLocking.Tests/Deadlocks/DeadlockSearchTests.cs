@@ -48,7 +48,7 @@ public sealed class DeadlockSearchTests
         var slot = locks.Semaphore("smtp", 1);
 
         for (var deadlock = 0; deadlock < 2; deadlock++)
-            (await slot.RunAsync(Long, (_, ct) => slot.TryAcquireAsync(Long, ct).AsTask()).WithPatience()).ShouldBeNull();
+            (await slot.RunAsync(Long, (_, ct) => slot.TryAcquireAsync(Long, ct).AsTask()).WithTestTimeout()).ShouldBeNull();
     }
 
     [Theory]
@@ -70,7 +70,7 @@ public sealed class DeadlockSearchTests
         var waiting = (wait == "is for the first of several" ? locks.AllOf("b", "c") : locks.Mutex("b")).AcquireAsync(Long).AsTask();
         await Task.Delay(8 * SearchAfter);
         await working.DisposeAsync();
-        await (await waiting.WithPatience()).DisposeAsync();
+        await (await waiting.WithTestTimeout()).DisposeAsync();
 
         var commands = (await server.CliAsync("SLOWLOG", "GET", "128")).ToString();
         commands.ShouldContain("locks:{b}");
@@ -118,7 +118,7 @@ public sealed class DeadlockSearchTests
     public async Task Cycle_across_two_Cluster_nodes_is_detected()
     {
         await using var cluster = await RedisCluster.StartAsync();
-        (await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("a"))).ShouldNotBe(await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("b")));
+        (await cluster.GetPrimaryAsync(await cluster.GetSlotAsync("a"))).ShouldNotBe(await cluster.GetPrimaryAsync(await cluster.GetSlotAsync("b")));
 
         await ShouldHaveOneVictimAsync(() => new RedisLockProvider(Options(cluster.ConnectionString)));
     }
@@ -155,7 +155,7 @@ public sealed class DeadlockSearchTests
     }
 
     private static RedisLockOptions Options(string? connectionString) =>
-        new() { ConnectionString = connectionString, OperationDeadline = Patience.ForCall, Deadlocks = { SearchAfter = SearchAfter } };
+        new() { ConnectionString = connectionString, OperationDeadline = TestTimeouts.ServerCall, Deadlocks = { SearchAfter = SearchAfter } };
 
     private static async Task ShouldHaveOneVictimAsync<TProvider>(Func<TProvider> open)
         where TProvider : ILockProvider, IAsyncDisposable
@@ -164,7 +164,7 @@ public sealed class DeadlockSearchTests
         var first = await HoldingFlow.StartAsync(() => provider.Mutex("a").AcquireAsync(Long));
         var second = await HoldingFlow.StartAsync(() => other.Mutex("b").AcquireAsync(Long));
 
-        (await Task.WhenAll(GetsAsync(first, provider.Mutex("b")), GetsAsync(second, other.Mutex("a"))).WithPatience()).ShouldBe([true, false], ignoreOrder: true);
+        (await Task.WhenAll(GetsAsync(first, provider.Mutex("b")), GetsAsync(second, other.Mutex("a"))).WithTestTimeout()).ShouldBe([true, false], ignoreOrder: true);
     }
 
     private static async Task<bool> GetsAsync(HoldingFlow<ILockLease> flow, IDistributedLock wanted)

@@ -24,7 +24,7 @@ public sealed class LateVictimTests
         await Task.Delay(TimeSpan.FromSeconds(1));
         await blocker.DisposeAsync();
 
-        await using var granted = await wait.WithPatience();
+        await using var granted = await wait.WithTestTimeout();
         log.Count("Possible deadlock").ShouldBe(1);
         measured.Sum("redislocking.deadlocks", "redislocking.lock.kind=mutex").ShouldBe(1);
         measured.Sum("redislocking.deadlock.victims", "redislocking.lock.kind=mutex").ShouldBe(0);
@@ -38,7 +38,7 @@ public sealed class LateVictimTests
 
         var (wait, _) = await CloseCycleAsync(server, locks, rule: "", Long);
 
-        (await Should.ThrowAsync<LockDeadlockException>(wait.WithPatience())).Cycle[1].Machine.ShouldBe("web-1");
+        (await Should.ThrowAsync<LockDeadlockException>(wait.WithTestTimeout())).Cycle[1].Machine.ShouldBe("web-1");
     }
 
     [Fact]
@@ -52,10 +52,10 @@ public sealed class LateVictimTests
 
         await server.CliAsync("CLIENT", "PAUSE", "12000");
 
-        await Should.ThrowAsync<LockDeadlockException>(wait.WithPatience());
+        await Should.ThrowAsync<LockDeadlockException>(wait.WithTestTimeout());
     }
 
-    private static RedisLockOptions Options(RedisServer server) => new() { ConnectionString = server.ConnectionString, OperationDeadline = Patience.ForCall };
+    private static RedisLockOptions Options(RedisServer server) => new() { ConnectionString = server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall };
 
     private static async Task<(Task<ILockLease> Wait, ILockLease Blocker)> CloseCycleAsync(
         RedisServer server, RedisLockProvider locks, string rule, TimeSpan wait)

@@ -12,16 +12,16 @@ public sealed class DetachLostReplyTests : LostReplyTestBase
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
     public async Task Detach_recovers_from_a_lost_reply(string kind)
     {
-        var lease = await Peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var cut = Peer.Network.CutAfterNextRequestContaining("{document:42}");
 
-        var handle = await lease.DetachAsync().WithPatience();
+        var handle = await lease.DetachAsync().WithTestTimeout();
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         var detached = Others.Locks.Attach(handle);
         detached.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
-        (await detached.CheckAsync().WithPatience()).ShouldNotBeNull();
-        (await detached.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await detached.CheckAsync().WithTestTimeout()).ShouldNotBeNull();
+        (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }
 
@@ -30,17 +30,17 @@ public sealed class DetachLostReplyTests : LostReplyTestBase
     [InlineData("permit")]
     public async Task Detach_whose_lost_reply_cannot_be_recovered_loses_the_lease_and_frees_the_lock(string kind)
     {
-        var lease = await Peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Peer.Network.RefuseConnectionsAsync();
         var cut = Peer.Network.CutAfterNextRequestContaining("{document:42}");
 
-        await Should.ThrowAsync<LockUnavailableException>(() => lease.DetachAsync(TimeSpan.FromHours(24)).WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => lease.DetachAsync(TimeSpan.FromHours(24)).WithTestTimeout());
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         lease.Lost.IsCancellationRequested.ShouldBeTrue();
         Peer.Network.AcceptConnections();
         await Server.UntilNothingIsLeftAsync();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
     }
 
     [Theory]
@@ -50,13 +50,13 @@ public sealed class DetachLostReplyTests : LostReplyTestBase
         var detachedCount = 0;
         for (var round = 0; round < 200; round++)
         {
-            var lease = await Peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.FromMinutes(1)).WithPatience();
+            var lease = await Peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.FromMinutes(1)).WithTestTimeout();
             var detaching = Task.Run(() => lease.DetachAsync().AsTask());
-            await lease.ReleaseAsync().WithPatience();
+            await lease.ReleaseAsync().WithTestTimeout();
             try
             {
-                var handle = await detaching.WithPatience();
-                (await Others.Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
+                var handle = await detaching.WithTestTimeout();
+                (await Others.Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
                 detachedCount++;
             }
             catch (LockLostException)

@@ -11,27 +11,27 @@ public sealed class DetachedAcquireLostReplyTests : LostReplyTestBase
     [Fact]
     public async Task Detached_acquire_recovers_from_a_lost_reply()
     {
-        await Peer.Locks.Mutex("warm-up").TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
+        await Peer.Locks.Mutex("warm-up").TryAcquireDetachedAsync(TimeSpan.Zero).WithTestTimeout();
         var cut = Peer.Network.CutAfterNextRequestContaining("{document:42}");
 
-        var handle = (await Peer.Locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience()).ShouldNotBeNull();
+        var handle = (await Peer.Locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.Zero).WithTestTimeout()).ShouldNotBeNull();
 
-        await cut.WithPatience();
-        (await Others.Locks.Mutex("document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
-        (await Others.Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        await cut.WithTestTimeout();
+        (await Others.Locks.Mutex("document:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        (await Others.Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
     public async Task Detached_acquire_whose_lost_reply_cannot_be_recovered_is_swept()
     {
-        await (await Peer.Locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+        await (await Peer.Locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
         await Peer.Network.RefuseConnectionsAsync();
         var cut = Peer.Network.CutAfterNextRequestContaining("{document:42}");
 
         await Should.ThrowAsync<LockUnavailableException>(
-            () => Peer.Locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.FromMinutes(1)).WithPatience());
+            () => Peer.Locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.FromMinutes(1)).WithTestTimeout());
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         Peer.Network.AcceptConnections();
         await Server.UntilNothingIsLeftAsync();
     }

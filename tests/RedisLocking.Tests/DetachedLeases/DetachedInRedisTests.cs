@@ -24,8 +24,8 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     [Fact]
     public async Task Redis_stores_the_verifier_and_token_of_a_handle_but_not_its_secret()
     {
-        var handle = await (await _peer.Locks.Mutex("document:42", new LeaseOptions { Owner = "ann/1" }).AcquireAsync(TimeSpan.Zero).WithPatience())
-            .DetachAsync(Long).WithPatience();
+        var handle = await (await _peer.Locks.Mutex("document:42", new LeaseOptions { Owner = "ann/1" }).AcquireAsync(TimeSpan.Zero).WithTestTimeout())
+            .DetachAsync(Long).WithTestTimeout();
 
         var value = (await Server.CliAsync("GET", "locks:{document:42}")).Text!;
         value.ShouldMatch("^v1/~detached/0/ann%2F1/[0-9a-f]{32}/[0-9]+$");
@@ -36,28 +36,28 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     [Fact]
     public async Task Waiter_in_the_detaching_process_acquires_the_lock_when_another_process_releases_the_handle()
     {
-        var lease = await _peer.Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await _peer.Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = _peer.Locks.Mutex("document:42").AcquireAsync(Long).AsTask();
-        var handle = await lease.DetachAsync(Long).WithPatience();
+        var handle = await lease.DetachAsync(Long).WithTestTimeout();
         await Server.UntilQueuedAsync("locks:{document:42}");
         waiting.IsCompleted.ShouldBeFalse();
 
-        (await _others.Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await _others.Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(_others.Locks.Attach(handle).FencingToken);
     }
 
     [Fact]
     public async Task Transaction_can_be_guarded_by_a_lease_obtained_from_a_handle()
     {
-        var handle = await (await _peer.Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(Long).WithPatience();
-        await using var lease = await _others.Locks.Attach(handle).HoldAsync().WithPatience();
+        var handle = await (await _peer.Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(Long).WithTestTimeout();
+        await using var lease = await _others.Locks.Attach(handle).HoldAsync().WithTestTimeout();
         using var redis = await TransactionClient.ConnectAsync(Server);
 
         (await TrySaveAsync(redis, lease)).ShouldBeTrue();
 
-        await _peer.Locks.Administration.ForceReleaseAsync("document:42").WithPatience();
+        await _peer.Locks.Administration.ForceReleaseAsync("document:42").WithTestTimeout();
         await Should.ThrowAsync<LockLostException>(() => TrySaveAsync(redis, lease));
     }
 
@@ -65,29 +65,29 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
     public async Task Detached_lease_uses_the_requested_TTL_and_is_not_renewed_automatically(string kind)
     {
-        var handle = await (await _peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience())
-            .DetachAsync(TimeSpan.FromHours(1)).WithPatience();
+        var handle = await (await _peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
+            .DetachAsync(TimeSpan.FromHours(1)).WithTestTimeout();
 
-        var first = (await _others.Locks.Attach(handle).CheckAsync().WithPatience()).ShouldNotBeNull();
+        var first = (await _others.Locks.Attach(handle).CheckAsync().WithTestTimeout()).ShouldNotBeNull();
         first.ShouldBeInRange(TimeSpan.FromMinutes(50), TimeSpan.FromHours(1));
         await Eventually.BecomesTrueAsync(async () => await _others.Locks.Attach(handle).CheckAsync() < first, "the remaining time decreases");
-        (await _others.Locks.Attach(handle).RenewAsync().WithPatience()).ShouldBeTrue();
+        (await _others.Locks.Attach(handle).RenewAsync().WithTestTimeout()).ShouldBeTrue();
 
         (await _others.Locks.ConflictingLock(kind, "document:42").TryAcquireAsync()).ShouldBeNull();
-        (await _others.Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await _others.Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }
 
     [Fact]
     public async Task Upgraded_reader_is_detached_as_a_writer()
     {
-        var reader = await _peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithPatience();
+        var reader = await _peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var handle = await writer.DetachAsync(Long).WithPatience();
+        var handle = await writer.DetachAsync(Long).WithTestTimeout();
 
         (await _others.Locks.ReadLock("catalog").TryAcquireAsync()).ShouldBeNull();
-        await using (var held = await _others.Locks.Attach(handle).HoldAsync().WithPatience())
+        await using (var held = await _others.Locks.Attach(handle).HoldAsync().WithTestTimeout())
             Should.Throw<InvalidOperationException>(() => held.DowngradeAsync().AsTask());
         await Server.UntilNothingIsLeftAsync();
     }

@@ -16,20 +16,20 @@ public sealed class SecretTests
         using var log = new RecordedLog(LogLevel.Trace);
         LeaseHandle handle;
         await using (var locks = new RedisLockProvider(
-            new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = Patience.ForCall }, loggerFactory: log))
+            new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall }, loggerFactory: log))
         {
-            handle = await (await locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience())
-                .DetachAsync(TimeSpan.FromMinutes(5)).WithPatience();
+            handle = await (await locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
+                .DetachAsync(TimeSpan.FromMinutes(5)).WithTestTimeout();
             await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1,
                 "the process is subscribed to forced releases");
-            await using (var held = await locks.Attach(handle).HoldAsync().WithPatience())
+            await using (var held = await locks.Attach(handle).HoldAsync().WithTestTimeout())
             {
                 // Force-release the lock, so that the loss is logged and the next renewal is rejected.
-                await locks.Administration.ForceReleaseAsync("document:42").WithPatience();
-                await held.Lost.CancelledAsync();
+                await locks.Administration.ForceReleaseAsync("document:42").WithTestTimeout();
+                await held.Lost.WaitForCancellationAsync();
             }
 
-            var failure = await Should.ThrowAsync<LockLostException>(() => locks.Attach(handle).HoldAsync().AsTask()).WithPatience();
+            var failure = await Should.ThrowAsync<LockLostException>(() => locks.Attach(handle).HoldAsync().AsTask()).WithTestTimeout();
             log.LogError(failure, "An application logs handle {Handle} and the exception", handle);
         }
 

@@ -8,7 +8,7 @@ namespace RedisLocking.Tests.Diagnostics;
 public sealed class LockActivitiesTests(RedisServerFixture redis)
 {
     [Fact]
-    public async Task An_acquire_and_a_release_are_spans_with_the_lock_and_what_came_of_it()
+    public async Task Acquire_and_release_spans_are_tagged_with_the_lock_and_the_result()
     {
         var prefix = Providers.NewPrefix();
         var name = $"{prefix}:order";
@@ -44,14 +44,14 @@ public sealed class LockActivitiesTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public async Task Whoever_waited_for_a_lock_is_linked_to_the_trace_of_its_holder_in_another_process()
+    public async Task Waiter_span_links_to_the_trace_of_the_holder_in_another_process()
     {
         var prefix = Providers.NewPrefix();
         var name = $"{prefix}:order";
         using var source = new ActivitySource(prefix);
         using var listener = new ActivityListener
         {
-            ShouldListenTo = one => one.Name == "RedisLocking" || one == source,
+            ShouldListenTo = candidate => candidate.Name == "RedisLocking" || candidate == source,
             Sample = (ref _) => ActivitySamplingResult.AllDataAndRecorded,
         };
         ActivitySource.AddActivityListener(listener);
@@ -61,7 +61,7 @@ public sealed class LockActivitiesTests(RedisServerFixture redis)
         Activity? waited = null;
         using var spans = new ActivityListener
         {
-            ShouldListenTo = one => one.Name == "RedisLocking",
+            ShouldListenTo = candidate => candidate.Name == "RedisLocking",
             ActivityStopped = span =>
             {
                 if (span.OperationName == "lock.acquire" && span.GetTagItem("redislocking.lock.name") is string tag && tag == name && span.Links.Any())
@@ -78,7 +78,7 @@ public sealed class LockActivitiesTests(RedisServerFixture redis)
         var next = second.Mutex(name).AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
         await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("EXISTS", $"{prefix}:{{{name}}}:queue")).Number == 1, "a caller is waiting");
         await lease.DisposeAsync();
-        var granted = await next.WithPatience();
+        var granted = await next.WithTestTimeout();
 
         waited.ShouldNotBeNull().Links.ShouldHaveSingleItem().Context.TraceId.ShouldBe(holding.TraceId);
         await granted.DisposeAsync();

@@ -37,7 +37,7 @@ public sealed class LockMetricsTests : IAsyncLifetime
         {
             var waiting = _locks.Mutex("a").TryAcquireAsync(TimeSpan.FromMinutes(1), cancelled.Token).AsTask();
             await cancelled.CancelAsync();
-            await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+            await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
         }
 
         await Eventually.BecomesTrueAsync(() => _measured.Sum("redislocking.renewals", $"{Mutex} redislocking.result=renewed") >= 1, "a renewal was counted");
@@ -82,7 +82,7 @@ public sealed class LockMetricsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_detached_lease_has_its_renewals_and_releases_counted_and_no_duration()
+    public async Task Detached_lease_records_renewals_and_releases_but_no_hold_duration()
     {
         const string Read = "redislocking.lock.kind=read";
         var lease = _locks.Attach((await _locks.ReadLock("a", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) }).TryAcquireDetachedAsync(TimeSpan.Zero))!);
@@ -115,7 +115,7 @@ public sealed class LockMetricsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_provider_that_is_closed_counts_its_leases_as_lost_by_shutdown()
+    public async Task Disposing_the_provider_counts_its_leases_as_lost_by_shutdown()
     {
         await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
 

@@ -12,12 +12,12 @@ public sealed class TelemetryQueueTests : IDisposable
     public void Dispose() => _application.Dispose();
 
     [Fact]
-    public async Task A_full_queue_drops_log_lines_and_says_how_many()
+    public async Task Full_telemetry_queue_drops_log_entries_and_logs_their_number()
     {
         var logger = new IsolatedLogger(_application);
 
         await OverfillAsync(logger.LeftUnreleased, by: 7);
-        await logger.FlushAsync().WithPatience();
+        await logger.FlushAsync().WithTestTimeout();
 
         var lines = _application.Logged.Lines;
         lines.SkipLast(1).Select(line => line.Split(' ')[0]).ShouldBe(Enumerable.Range(0, TelemetryQueue.Capacity + 1).Select(number => $"{number}"));
@@ -25,18 +25,18 @@ public sealed class TelemetryQueueTests : IDisposable
     }
 
     [Fact]
-    public async Task A_full_queue_drops_samples_and_no_counts()
+    public async Task Full_telemetry_queue_drops_histogram_samples_but_not_counts()
     {
         using var metrics = new LockMetrics(_application.Measured);
 
         await OverfillAsync(
             _ =>
             {
-                metrics.Held("mutex", -1);
-                metrics.HeldFor("mutex", TimeSpan.FromSeconds(1));
+                metrics.ChangeHeldCount("mutex", -1);
+                metrics.RecordHoldDuration("mutex", TimeSpan.FromSeconds(1));
             },
             by: 7);
-        await metrics.FlushAsync().WithPatience();
+        await metrics.FlushAsync().WithTestTimeout();
 
         _application.Measured.Sum("redislocking.leases.held", "redislocking.lock.kind=mutex").ShouldBe(-(TelemetryQueue.Capacity + 8));
         _application.Measured.Count("redislocking.hold.duration", "redislocking.lock.kind=mutex").ShouldBeInRange(1, TelemetryQueue.Capacity);

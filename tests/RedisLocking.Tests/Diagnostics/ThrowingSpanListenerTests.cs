@@ -10,7 +10,7 @@ public sealed class ThrowingSpanListenerTests(RedisServerFixture redis)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_span_listener_that_throws_costs_no_lease_and_no_release(bool atStart)
+    public async Task Throwing_span_listener_does_not_affect_acquisition_or_release(bool atStart)
     {
         await using var locks = Providers.Open(redis.Server, options => options.KeyPrefix = Providers.NewPrefix());
         using var listener = new ActivityListener
@@ -21,8 +21,8 @@ public sealed class ThrowingSpanListenerTests(RedisServerFixture redis)
         };
         ActivitySource.AddActivityListener(listener);
 
-        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 }

@@ -18,7 +18,7 @@ public sealed class ZeroCountsTests(RedisServerFixture redis)
     [InlineData("claims.expired", null, "")]
     [InlineData("deadlocks", null, "")]
     [InlineData("deadlock.victims", null, "")]
-    public void A_listener_that_starts_after_the_provider_finds_each_series_at_0(string counter, string? tag, string values)
+    public void Listener_that_starts_after_the_provider_receives_zero_for_each_counter_series(string counter, string? tag, string values)
     {
         using var factory = new Measurements();
         using var unused = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString }, meterFactory: factory);

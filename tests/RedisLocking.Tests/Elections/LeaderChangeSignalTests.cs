@@ -14,7 +14,7 @@ public sealed class LeaderChangeSignalTests(RedisServerFixture redis)
     public async Task Disposing_the_signal_completes_a_pending_wait()
     {
         var clock = new MonotonicClock(TimeProvider.System);
-        await using var connection = RedisConnection.To(redis.Server.ConnectionString, clock, NullLogger.Instance);
+        await using var connection = RedisConnection.Create(redis.Server.ConnectionString, clock, NullLogger.Instance);
         using var wheel = new TimingWheel(clock);
         var signal = new LeaderChangeSignal(connection, wheel, clock, "channel");
         var next = await signal.NextAsync();

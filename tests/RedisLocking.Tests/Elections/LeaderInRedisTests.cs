@@ -20,7 +20,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     public async Task Leader_is_stored_as_a_lock_and_a_hash_that_identifies_its_lease()
     {
         await using var locks = Open();
-        await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithPatience();
+        await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
 
         (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", Lock, Leader], ignoreOrder: true);
         (await Server.CliAsync("GET", Lock)).Text.ShouldBe(leadership.LeaseId);
@@ -34,7 +34,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     public async Task Resigning_removes_the_keys_of_the_leader()
     {
         await using var locks = Open();
-        await (await locks.Election("billing").CampaignAsync("server-1").WithPatience()).DisposeAsync();
+        await (await locks.Election("billing").CampaignAsync("server-1").WithTestTimeout()).DisposeAsync();
 
         (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
     }
@@ -44,11 +44,11 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     public async Task Leader_whose_key_is_deleted_detects_the_loss_before_its_next_renewal()
     {
         await using var locks = Open();
-        await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromHours(1) }).CampaignAsync("server-1").WithPatience();
+        await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromHours(1) }).CampaignAsync("server-1").WithTestTimeout();
 
         await Server.CliAsync("DEL", Lock);
 
-        await leadership.Lost.CancelledAsync();
+        await leadership.Lost.WaitForCancellationAsync();
     }
 
     // A guarded transaction watches the key, so modifying the key would abort the transaction.
@@ -57,7 +57,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     public async Task Leadership_check_does_not_modify_the_lock_key()
     {
         await using var locks = Open();
-        await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromHours(1) }).CampaignAsync("server-1").WithPatience();
+        await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromHours(1) }).CampaignAsync("server-1").WithTestTimeout();
         await Server.CliAsync("PEXPIRE", Lock, "1800000");
 
         await Task.Delay(2500);
@@ -72,22 +72,22 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     {
         await using var locks = Open();
         await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromSeconds(3) })
-            .CampaignAsync("server-1").WithPatience();
+            .CampaignAsync("server-1").WithTestTimeout();
         using var multiplexer = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
 
         // Each guard postpones the next renewal, so no renewal occurs during the loop.
         for (var guard = 0; guard < 15; guard++)
         {
             var transaction = multiplexer.GetDatabase().CreateTransaction();
-            await leadership.GuardAsync(transaction).WithPatience();
+            await leadership.GuardAsync(transaction).WithTestTimeout();
             _ = transaction.StringSetAsync($"{_prefix}:guarded", guard);
-            (await transaction.ExecuteAsync().WithPatience()).ShouldBeTrue();
+            (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
             await Task.Delay(300);
         }
 
         await Task.Delay(3500);
         leadership.ThrowIfLost();
-        (await locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("server-1");
+        (await locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("server-1");
         (await Server.CliAsync("PTTL", Leader)).Number.ShouldBeGreaterThan((await Server.CliAsync("PTTL", Lock)).Number);
     }
 
@@ -95,21 +95,21 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     public async Task Value_of_a_previous_leader_is_not_attributed_to_the_next_holder()
     {
         await using var locks = Open();
-        await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithPatience();
+        await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
         await Server.CliAsync("SET", Lock, leadership.LeaseId.Replace("/1", "/2", StringComparison.Ordinal), "PX", "60000");
 
-        (await locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
+        (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Leader_value_is_ignored_when_the_lock_key_is_missing()
     {
         await using var locks = Open();
-        await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithPatience();
+        await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
         await Server.CliAsync("DEL", Lock);
 
-        (await locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
-        await Should.ThrowAsync<LockLostException>(() => leadership.ProclaimAsync("still here").AsTask().WithPatience());
+        (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
+        await Should.ThrowAsync<LockLostException>(() => leadership.ProclaimAsync("still here").AsTask().WithTestTimeout());
         (await Server.CliAsync("HGET", Leader, "value")).Text.ShouldBe("server-1");
     }
 
@@ -117,46 +117,46 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     public async Task A_proclamation_that_arrives_late_changes_nothing()
     {
         await using var locks = Open();
-        await using var leadership = await locks.Election("billing").CampaignAsync("1").WithPatience();
-        await leadership.ProclaimAsync("2").AsTask().WithPatience();
+        await using var leadership = await locks.Election("billing").CampaignAsync("1").WithTestTimeout();
+        await leadership.ProclaimAsync("2").AsTask().WithTestTimeout();
 
         var late = await Server.CliAsync(
             "EVAL", ElectionScripts.Proclaim.Text, "2", Lock, Leader, leadership.LeaseId, $"{leadership.FencingToken}", "1", "1", "30000");
 
         late.Number.ShouldBe(1);
-        (await locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("2");
+        (await locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("2");
     }
 
     [Fact]
     public async Task Value_proclaimed_through_a_handle_is_not_overwritten_by_a_delayed_earlier_call()
     {
         await using var locks = Open();
-        var handle = await (await locks.Election("billing").CampaignAsync("1").WithPatience()).DetachAsync().WithPatience();
+        var handle = await (await locks.Election("billing").CampaignAsync("1").WithTestTimeout()).DetachAsync().WithTestTimeout();
         var leadership = (IDetachedLeadership)locks.Attach(handle);
 
         // One process reserves a revision and times out before its proclamation arrives. Another process then proclaims a value.
         var number = (await Server.CliAsync("EVAL", ElectionScripts.ReserveRevision.Text, "2", Lock, Leader, leadership.LeaseId, "30000")).Number;
-        (await leadership.ProclaimAsync("3").WithPatience()).ShouldBeTrue();
+        (await leadership.ProclaimAsync("3").WithTestTimeout()).ShouldBeTrue();
         await Server.CliAsync(
             "EVAL", ElectionScripts.Proclaim.Text, "2", Lock, Leader, leadership.LeaseId, $"{leadership.FencingToken}", $"{number}", "2", "30000");
 
-        (await locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("3");
+        (await locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("3");
     }
 
     [Fact]
     public async Task Leader_can_proclaim_again_after_its_stored_value_is_lost()
     {
         await using var locks = Open();
-        var handle = await (await locks.Election("billing").CampaignAsync("1").WithPatience()).DetachAsync().WithPatience();
+        var handle = await (await locks.Election("billing").CampaignAsync("1").WithTestTimeout()).DetachAsync().WithTestTimeout();
         var leadership = (IDetachedLeadership)locks.Attach(handle);
         await Server.CliAsync("DEL", Leader);
 
         (await Server.CliAsync("EVAL", ElectionScripts.ReserveRevision.Text, "2", Lock, Leader, leadership.LeaseId, "30000")).Number.ShouldBe(1);
-        (await locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
+        (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
         (await Server.CliAsync("PTTL", Leader)).Number.ShouldBeInRange(1, 60_000);
-        (await leadership.ProclaimAsync("2").WithPatience()).ShouldBeTrue();
+        (await leadership.ProclaimAsync("2").WithTestTimeout()).ShouldBeTrue();
 
-        (await locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("2");
+        (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull().Value.ShouldBe("2");
         (await Server.CliAsync("HGET", Leader, "revision")).Text.ShouldBe("2");
     }
 
@@ -166,7 +166,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await using var locks = Open();
         await Server.CliAsync("SET", Leader, "mine");
 
-        var exception = await Should.ThrowAsync<LockUnavailableException>(() => locks.Election("billing").CampaignAsync("a").WithPatience());
+        var exception = await Should.ThrowAsync<LockUnavailableException>(() => locks.Election("billing").CampaignAsync("a").WithTestTimeout());
 
         exception.Message.ShouldContain("is kept in something that this version did not write");
         (await Server.CliAsync("GET", Leader)).Text.ShouldBe("mine");
@@ -177,10 +177,10 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     public async Task Leadership_passed_within_the_process_gets_a_separate_lease_in_Redis()
     {
         await using var locks = Open();
-        var first = await locks.Election("billing").CampaignAsync("first").WithPatience();
+        var first = await locks.Election("billing").CampaignAsync("first").WithTestTimeout();
         var second = locks.Election("billing").CampaignAsync("second").AsTask();
         await first.DisposeAsync();
-        await using var successor = await second.WithPatience();
+        await using var successor = await second.WithTestTimeout();
 
         successor.LeaseId.ShouldNotBe(first.LeaseId);
         (await Server.CliAsync("HGET", Leader, "id")).Text.ShouldBe(successor.LeaseId);

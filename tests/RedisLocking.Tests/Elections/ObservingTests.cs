@@ -13,7 +13,7 @@ public sealed class ObservingTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);
-        await using var leadership = await locks.Election("billing").CampaignAsync("a").WithPatience();
+        await using var leadership = await locks.Election("billing").CampaignAsync("a").WithTestTimeout();
         await using var changes = Observe(locks);
         (await NextAsync(changes))!.Value.ShouldBe("a");
 
@@ -49,7 +49,7 @@ public sealed class ObservingTests
         await using var changes = Observe(locks);
         (await NextAsync(changes)).ShouldBeNull();
 
-        await using var leadership = await locks.Election("billing").CampaignAsync("a").WithPatience();
+        await using var leadership = await locks.Election("billing").CampaignAsync("a").WithTestTimeout();
         (await NextAsync(changes))!.Value.ShouldBe("a");
     }
 
@@ -60,7 +60,7 @@ public sealed class ObservingTests
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server, options => options.OperationDeadline = TimeSpan.FromMilliseconds(500));
         await using var others = Providers.Open(server);
-        var before = await others.Election("billing").CampaignAsync("before").WithPatience();
+        var before = await others.Election("billing").CampaignAsync("before").WithTestTimeout();
         await using var changes = Observe(locks);
         (await NextAsync(changes))!.Value.ShouldBe("before");
 
@@ -68,7 +68,7 @@ public sealed class ObservingTests
         await Task.Delay(TimeSpan.FromSeconds(1));
         await server.RestartAsync();
         await using var afterwards = Providers.Open(server);
-        await using var next = await afterwards.Election("billing").CampaignAsync("after").WithPatience();
+        await using var next = await afterwards.Election("billing").CampaignAsync("after").WithTestTimeout();
 
         // The server has lost its data, so the observer might first report that there's no leader.
         var change = await NextAsync(changes) ?? await NextAsync(changes);
@@ -99,14 +99,14 @@ public sealed class ObservingTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);
-        await using var first = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromSeconds(3) }).CampaignAsync("a").WithPatience();
+        await using var first = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromSeconds(3) }).CampaignAsync("a").WithTestTimeout();
         await using var changes = Observe(locks);
         (await NextAsync(changes))!.Value.ShouldBe("a");
 
         await server.CliAsync("FLUSHALL");
         (await NextAsync(changes)).ShouldBeNull();
-        await first.Lost.CancelledAsync();
-        await using var second = await locks.Election("billing").CampaignAsync("b").WithPatience();
+        await first.Lost.WaitForCancellationAsync();
+        await using var second = await locks.Election("billing").CampaignAsync("b").WithTestTimeout();
 
         (await NextAsync(changes))!.FencingToken.ShouldBeGreaterThan(first.FencingToken);
     }
@@ -115,7 +115,7 @@ public sealed class ObservingTests
 
     private static async Task<LeaderInfo?> NextAsync(IAsyncEnumerator<LeadershipChange> changes)
     {
-        (await changes.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
+        (await changes.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
         return changes.Current.Leader;
     }
 }

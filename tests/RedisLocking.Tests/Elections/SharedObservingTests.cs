@@ -21,9 +21,9 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         _proxy = DisposeAfterTest(TcpProxy.Start(Server.Port));
         _locks = DisposeAfterTest(
-            new RedisLockProvider(new RedisLockOptions { ConnectionString = _proxy.Endpoint, OperationDeadline = Patience.ForCall }, _time, _log));
+            new RedisLockProvider(new RedisLockOptions { ConnectionString = _proxy.Endpoint, OperationDeadline = TestTimeouts.ServerCall }, _time, _log));
         await LeadSilentlyAsync("a");
-        await _locks.Election("billing").GetLeaderAsync().WithPatience();
+        await _locks.Election("billing").GetLeaderAsync().WithTestTimeout();
     }
 
     public override async ValueTask DisposeAsync()
@@ -102,7 +102,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     {
         var leaving = await ObserveAsync("a");
         await HoldReadReplyAsync();
-        await leaving.DisposeAsync().AsTask().WithPatience();
+        await leaving.DisposeAsync().AsTask().WithTestTimeout();
         await LeadSilentlyAsync("b");
 
         var late = ObserveAsync("b");
@@ -217,7 +217,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
             await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(async () =>
             {
                 for (var round = 0; round < 50; round++)
-                    (await _locks.Election(billing).ObserveAsync().FirstAsync().WithPatience()).Leader!.Value.ShouldBe("a");
+                    (await _locks.Election(billing).ObserveAsync().FirstAsync().WithTestTimeout()).Leader!.Value.ShouldBe("a");
             })));
             return new WeakReference(billing);
         });
@@ -238,7 +238,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
 
     private static async Task<string?> NextAsync(IAsyncEnumerator<LeadershipChange> observer)
     {
-        (await observer.MoveNextAsync().WithPatience()).ShouldBeTrue();
+        (await observer.MoveNextAsync().WithTestTimeout()).ShouldBeTrue();
         return observer.Current.Leader?.Value;
     }
 
@@ -264,7 +264,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     {
         // Replies arrive in order, so after this call none of the counted reads is still in flight.
         var reads = await CallsAsync("evalsha") + 1;
-        await _locks.Election("other").GetLeaderAsync().WithPatience();
+        await _locks.Election("other").GetLeaderAsync().WithTestTimeout();
         _proxy.HoldReplies();
         _time.Advance(Interval);
         await Eventually.BecomesTrueAsync(async () => await CallsAsync("evalsha") > reads, "Redis has executed the read");

@@ -25,9 +25,9 @@ public sealed class FailbackTests : IAsyncLifetime
     public async Task Server_that_is_promoted_again_grants_no_locks_until_the_hold_off_expires(bool isOtherServerUsed)
     {
         await using var locks = Open(_a);
-        await locks.InitializeAsync().WithPatience();
+        await locks.InitializeAsync().WithTestTimeout();
         await TakeOverAsync(_b, from: _a);
-        await using var forgotten = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var forgotten = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         if (isOtherServerUsed)
             await ShouldBeHeldOffAsync(_b);
 
@@ -58,7 +58,7 @@ public sealed class FailbackTests : IAsyncLifetime
     {
         await TakeOverAsync(_a, from: _b);
         await using var locks = Open(_a);
-        await locks.InitializeAsync().WithPatience();
+        await locks.InitializeAsync().WithTestTimeout();
         var promoted = await ReplicationAsync(_a, "master_replid");
 
         await _a.CliAsync("CONFIG", "SET", "repl-backlog-ttl", "1");
@@ -114,7 +114,7 @@ public sealed class FailbackTests : IAsyncLifetime
     private static async Task AcquireAndReleaseAsync(RedisServer server)
     {
         await using var locks = Open(server);
-        await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     private static RedisLockProvider Open(RedisServer server) => Providers.Open(server, options => options.RestartHoldOff = TimeSpan.FromMinutes(10));

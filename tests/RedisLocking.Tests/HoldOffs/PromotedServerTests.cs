@@ -11,22 +11,22 @@ public sealed class PromotedServerTests
     {
         await using var servers = await RedisWithSentinels.StartAsync();
         await using var locks = Open(servers, replicaAcks: 2);
-        await locks.InitializeAsync().WithPatience();
-        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await locks.InitializeAsync().WithTestTimeout();
+        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await servers.FailoverAsync();
 
         // Only one replica remains, so two acknowledgments are no longer possible.
         await using var others = Open(servers, replicaAcks: 1);
         foreach (var name in (string[])["order:42", "another"])
-            (await Should.ThrowAsync<LockUnavailableException>(() => others.Mutex(name).TryAcquireAsync().WithPatience()))
+            (await Should.ThrowAsync<LockUnavailableException>(() => others.Mutex(name).TryAcquireAsync().WithTestTimeout()))
                 .Message.ShouldContain("grants nothing for another");
         (await servers.Primary.CliAsync("GET", "locks:{order:42}")).Text.ShouldBe(lease.LeaseId);
         lease.ThrowIfLost();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await others.InitializeAsync().WithPatience();
-        await using var after = await others.Mutex("order:42").AcquireAsync(TimeSpan.FromSeconds(30)).WithPatience();
+        await others.InitializeAsync().WithTestTimeout();
+        await using var after = await others.Mutex("order:42").AcquireAsync(TimeSpan.FromSeconds(30)).WithTestTimeout();
         after.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
@@ -36,6 +36,6 @@ public sealed class PromotedServerTests
         options.Ttl = TimeSpan.FromMinutes(1);
         options.ReplicaAcks = replicaAcks;
         options.ReplicaTimeout = TimeSpan.FromSeconds(3);
-        options.OperationDeadline = Patience.ForCall;
+        options.OperationDeadline = TestTimeouts.ServerCall;
     });
 }

@@ -19,11 +19,11 @@ public sealed class RestartHoldOffTests
         await using var locks = Open(server, TimeSpan.FromSeconds(2));
 
         foreach (var distributedLock in EveryKind(locks))
-            (await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithPatience())).Message.ShouldContain("grants nothing for another");
+            (await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithTestTimeout())).Message.ShouldContain("grants nothing for another");
 
         await UntilGrantingAsync(locks);
         foreach (var distributedLock in EveryKind(locks))
-            await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+            await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
         (await server.KeysAsync()).ShouldBe(["locks:token", "locks:token:member", "locks:token:promotion"]);
     }
 
@@ -32,10 +32,10 @@ public sealed class RestartHoldOffTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = await OpenInitializedAsync(server);
-        await locks.InitializeAsync().WithPatience();
+        await locks.InitializeAsync().WithTestTimeout();
 
         foreach (var distributedLock in EveryKind(locks))
-            await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+            await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
     }
 
     [Fact]
@@ -43,13 +43,13 @@ public sealed class RestartHoldOffTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = await OpenInitializedAsync(server);
-        await using var holder = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var writer = await locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var writer = await locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await server.CliAsync("DEL", "locks:token:member");
 
-        await using var reader = await writer.DowngradeAsync().WithPatience();
-        (await locks.Administration.ForceReleaseAsync("job").WithPatience()).ShouldNotBeNull();
-        (await locks.Administration.ForceReleaseAsync("catalog").WithPatience()).ShouldNotBeNull();
+        await using var reader = await writer.DowngradeAsync().WithTestTimeout();
+        (await locks.Administration.ForceReleaseAsync("job").WithTestTimeout()).ShouldNotBeNull();
+        (await locks.Administration.ForceReleaseAsync("catalog").WithTestTimeout()).ShouldNotBeNull();
 
         await ShouldBeHeldOffAsync(locks);
     }
@@ -60,8 +60,8 @@ public sealed class RestartHoldOffTests
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);
 
-        await locks.InitializeAsync().WithPatience();
-        await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+        await locks.InitializeAsync().WithTestTimeout();
+        await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
 
         (await server.KeysAsync()).ShouldBe(["locks:token"]);
     }
@@ -72,16 +72,16 @@ public sealed class RestartHoldOffTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = await OpenInitializedAsync(server);
-        var before = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var before = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await server.RestartAsync();
 
         await using var others = Open(server);
         await ShouldBeHeldOffAsync(others);
         await ShouldBeHeldOffAsync(others, "another");
-        await before.Lost.CancelledAsync();
+        await before.Lost.WaitForCancellationAsync();
 
         await ExpireHoldOffAsync(server);
-        await using var after = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var after = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         after.FencingToken.ShouldBeGreaterThan(before.FencingToken);
     }
 
@@ -90,14 +90,14 @@ public sealed class RestartHoldOffTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = await OpenInitializedAsync(server);
-        await using var before = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var before = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await server.CliAsync("FLUSHALL");
 
         await using var others = Open(server);
         await ShouldBeHeldOffAsync(others);
 
         await ExpireHoldOffAsync(server);
-        await using var after = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var after = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         after.FencingToken.ShouldBeGreaterThan(before.FencingToken);
     }
 
@@ -107,23 +107,23 @@ public sealed class RestartHoldOffTests
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true, ExtraArguments = ["--appendfsync", "always"] });
         await using var locks = await OpenInitializedAsync(server);
-        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detached = locks.Attach(
-            await (await locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromSeconds(20)).WithPatience());
+            await (await locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(TimeSpan.FromSeconds(20)).WithTestTimeout());
         await server.RestartAsync();
 
         await using var others = Open(server);
         await ShouldBeHeldOffAsync(others, "another");
-        (await detached.CheckAsync().WithPatience()).ShouldNotBeNull();
-        (await detached.RenewAsync().WithPatience()).ShouldBeTrue();
-        (await detached.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await detached.CheckAsync().WithTestTimeout()).ShouldNotBeNull();
+        (await detached.RenewAsync().WithTestTimeout()).ShouldBeTrue();
+        (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         lease.ThrowIfLost();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await ShouldBeHeldOffAsync(others, "order:42");
         await ShouldBeHeldOffAsync(others, "document:42");
 
         await ExpireHoldOffAsync(server);
-        await using var after = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var after = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [Fact]
@@ -137,23 +137,23 @@ public sealed class RestartHoldOffTests
             (IEnumerable<(IDistributedLock, IDistributedLock)>)[(locks.Mutex("a"), others.Mutex("a")), (locks.WriteLock("b"), others.ReadLock("b"))])
         {
             var key = $"locks:{{{held.Name}}}";
-            var holder = await held.AcquireAsync(TimeSpan.Zero).WithPatience();
+            var holder = await held.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
             var waiting = requested.AcquireAsync(Long).AsTask();
             await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("ZCARD", $"{key}:queue")).Number == 1, "it waits");
             await server.RestartAsync();
 
-            (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
             await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EXISTS", "locks:token:held-off")).Number == 1, "the server is held off");
             (await server.CliAsync("EXISTS", key)).Number.ShouldBe(0);
             waiting.IsCompletedSuccessfully.ShouldBeFalse();
             await ExpireHoldOffAsync(server);
-            await waiting.ContinueWith(_ => { }, TaskScheduler.Default).WithPatience();
+            await waiting.ContinueWith(_ => { }, TaskScheduler.Default).WithTestTimeout();
             if (waiting.IsCompletedSuccessfully)
                 await (await waiting).DisposeAsync();
             else
                 waiting.Exception!.InnerException.ShouldBeOfType<LockUnavailableException>();
-            await (await others.Mutex("c").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+            await (await others.Mutex("c").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
         }
     }
 
@@ -174,19 +174,19 @@ public sealed class RestartHoldOffTests
         ];
         foreach (var createLock in factories)
             Should.Throw<ArgumentException>(createLock).Message.ShouldContain("RestartHoldOff");
-        await using var lease = await locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await Should.ThrowAsync<ArgumentException>(() => lease.DetachAsync(TimeSpan.FromHours(1)).WithPatience())).Message.ShouldContain("RestartHoldOff");
+        await using var lease = await locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await Should.ThrowAsync<ArgumentException>(() => lease.DetachAsync(TimeSpan.FromHours(1)).WithTestTimeout())).Message.ShouldContain("RestartHoldOff");
         lease.ThrowIfLost();
-        var handle = await (await free.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromHours(1)).WithPatience();
+        var handle = await (await free.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(TimeSpan.FromHours(1)).WithTestTimeout();
         Should.Throw<ArgumentException>(() => locks.Attach(handle)).Message.ShouldContain("RestartHoldOff");
-        (await free.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await free.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     private static IDistributedLock[] EveryKind(RedisLockProvider locks) =>
         [locks.Mutex("a"), locks.ReadLock("b"), locks.WriteLock("c"), locks.Semaphore("d", 2), locks.AllOf("e", "f")];
 
     private static async Task ShouldBeHeldOffAsync(RedisLockProvider locks, string name = "order:42") =>
-        (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex(name).TryAcquireAsync().WithPatience()))
+        (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex(name).TryAcquireAsync().WithTestTimeout()))
             .Message.ShouldContain("grants nothing for another");
 
     private static Task UntilGrantingAsync(RedisLockProvider locks) => Eventually.BecomesTrueAsync(
@@ -218,11 +218,11 @@ public sealed class RestartHoldOffTests
             var reply = await call;
             return Interlocked.Decrement(ref failuresLeft) < 0 ? reply : throw new RedisConnectionException(failure, "Failed");
         });
-        await using var locks = new RedisLockProvider(failing, new RedisLockOptions { RestartHoldOff = Long, OperationDeadline = Patience.ForCall });
-        await locks.InitializeAsync().WithPatience();
+        await using var locks = new RedisLockProvider(failing, new RedisLockOptions { RestartHoldOff = Long, OperationDeadline = TestTimeouts.ServerCall });
+        await locks.InitializeAsync().WithTestTimeout();
 
         failuresLeft = 1;
-        var thrown = await Record.ExceptionAsync(() => locks.InitializeAsync().WithPatience());
+        var thrown = await Record.ExceptionAsync(() => locks.InitializeAsync().WithTestTimeout());
 
         thrown?.ShouldBeOfType<LockUnavailableException>();
         (thrown is null).ShouldBe(isRetried);
@@ -239,7 +239,7 @@ public sealed class RestartHoldOffTests
     private static async Task<RedisLockProvider> OpenInitializedAsync(RedisServer server)
     {
         var locks = Open(server);
-        await locks.InitializeAsync().WithPatience();
+        await locks.InitializeAsync().WithTestTimeout();
         return locks;
     }
 

@@ -13,7 +13,7 @@ namespace RedisLocking.Tests.HoldOffs;
 public sealed class ServerIdentityTests : IAsyncLifetime
 {
     private static readonly TimeSpan HoldOffDuration = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan ReplyTimeout = Patience.ForCall;
+    private static readonly TimeSpan ReplyTimeout = TestTimeouts.ServerCall;
 
     private VendorRedis _redis = null!;
     private RedisLockProvider _locks = null!;
@@ -24,7 +24,7 @@ public sealed class ServerIdentityTests : IAsyncLifetime
     {
         _redis = await VendorRedis.StartAsync(VendorProfile.RedisCloud, withReplicas: true);
         _locks = Open(_redis.ConnectionString);
-        await _locks.InitializeAsync().WithPatience();
+        await _locks.InitializeAsync().WithTestTimeout();
         await AcquireAndReleaseAsync(_locks);
     }
 
@@ -64,7 +64,7 @@ public sealed class ServerIdentityTests : IAsyncLifetime
     public async Task Acquisition_fails_if_the_server_restarts_between_INFO_and_the_script()
     {
         var clock = new MonotonicClock(TimeProvider.System);
-        await using var connection = RedisConnection.To(_redis.ConnectionString, clock, NullLogger.Instance);
+        await using var connection = RedisConnection.Create(_redis.ConnectionString, clock, NullLogger.Instance);
         var runner = new ScriptRunner(connection, new KeySpace("locks"), clock);
         var client = await runner.OpenAsync(clock.Now + ReplyTimeout);
         var script = RedisScript.LoadGranting(HoldOffDuration, "Mutexes/acquire.lua");
@@ -99,12 +99,12 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         await Should.ThrowAsync<LockUnavailableException>(async () =>
         {
             if (isDetached)
-                await locks.Mutex("order:42").TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
+                await locks.Mutex("order:42").TryAcquireDetachedAsync(TimeSpan.Zero).WithTestTimeout();
             else
-                await locks.Mutex("order:42").TryAcquireAsync().WithPatience();
+                await locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout();
         });
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", "locks:{order:42}")).Number == 0, "the grant was swept");
     }
 
@@ -119,7 +119,7 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         client.GetServers().Returns([server]);
         server.IsConnected.Returns(true);
         server.ExecuteAsync("INFO").ReturnsForAnyArgs(RedisResult.Create((RedisValue)info));
-        var runner = new ScriptRunner(RedisConnection.Of(client, clock, NullLogger.Instance), new KeySpace("locks"), clock);
+        var runner = new ScriptRunner(RedisConnection.FromClient(client, clock, NullLogger.Instance), new KeySpace("locks"), clock);
         var withoutInfo = RedisScript.LoadGranting(HoldOffDuration, "HoldOffs/firstuse.lua");
         await using var real = await ConnectionMultiplexer.ConnectAsync(_redis.ConnectionString);
 
@@ -146,7 +146,7 @@ public sealed class ServerIdentityTests : IAsyncLifetime
     }
 
     private static async Task AcquireAndReleaseAsync(RedisLockProvider locks) =>
-        await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+        await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
 
     private static RedisLockProvider Open(string connectionString) =>
         Providers.Open(connectionString, options => (options.RestartHoldOff, options.Ttl, options.OperationDeadline) = (HoldOffDuration, HoldOffDuration, ReplyTimeout));

@@ -81,7 +81,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
     public async Task Records_read_before_a_wait_are_discarded()
     {
         var holder = await _others.Mutex("key").AcquireAsync(TimeSpan.Zero);
-        var waiting = TryAsync(Records, wait: Patience.ForWork);
+        var waiting = TryAsync(Records, wait: TestTimeouts.LongOperation);
         await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("EXISTS", $"{_prefix}:{{key}}:queue")).Number == 1, "it waits");
 
         await holder.DisposeAsync();
@@ -121,7 +121,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
 
         var attempt = await TryAsync(Records);
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         await using var lease = attempt.Lease.ShouldNotBeNull();
         attempt.Records.ShouldBeNull();
         (await _locks.Answers.BeginAsync("key", lease.FencingToken, Content, Day)).Token.ShouldBe(lease.FencingToken);
@@ -136,7 +136,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
         await using var next = await _others.Mutex("key").AcquireAsync(TimeSpan.Zero);
         await _others.Answers.BeginAsync("key", next.FencingToken, Content, Day);
 
-        await late.DeliverAsync().WithPatience();
+        await late.DeliverAsync().WithTestTimeout();
 
         (await _others.Answers.KeepAsync(new("key", next.FencingToken, Content, Response, Day))).ShouldBeTrue();
     }
@@ -145,8 +145,8 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
         record is null ? "none" : $"{record.Token} {Convert.ToHexString(record.Request.Span)} {Convert.ToHexString(record.Answer?.ToArray() ?? [])}";
 
     private RedisLockProvider Open(string server) =>
-        Providers.Open(server, options => (options.KeyPrefix, options.OperationDeadline) = (_prefix, Patience.ForCall));
+        Providers.Open(server, options => (options.KeyPrefix, options.OperationDeadline) = (_prefix, TestTimeouts.ServerCall));
 
     private Task<KeyAttempt> TryAsync(RecordToBegin[] records, string key = "key", TimeSpan wait = default) =>
-        ((ILockingResponseStore)_locks.Answers).TryAcquireAsync(_locks.Mutex(key), records, wait, CancellationToken.None).WithPatience();
+        ((ILockingResponseStore)_locks.Answers).TryAcquireAsync(_locks.Mutex(key), records, wait, CancellationToken.None).WithTestTimeout();
 }

@@ -25,16 +25,16 @@ public sealed class ResponseStoreDisconnectTests : DedicatedRedisTestBase
     public async Task Response_is_stored_and_found_even_if_each_call_loses_its_connection()
     {
         var cut = _network.CutAfterNextRequestContaining(Key);
-        (await _locks.Answers.BeginAsync("a", new(5), Request, Day).WithPatience()).Token.Value.ShouldBe(5);
-        await cut.WithPatience();
+        (await _locks.Answers.BeginAsync("a", new(5), Request, Day).WithTestTimeout()).Token.Value.ShouldBe(5);
+        await cut.WithTestTimeout();
 
         cut = _network.CutAfterNextRequestContaining(Key);
         await KeepAsync(5, Response);
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
 
         cut = _network.CutAfterNextRequestContaining(Key);
         (await FindAsync()).ShouldBe(Response);
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
     }
 
     [Theory]
@@ -46,7 +46,7 @@ public sealed class ResponseStoreDisconnectTests : DedicatedRedisTestBase
         await KeepAsync(5, Response);
         await KeepAsync(laterToken, LaterResponse);
 
-        await first.DeliverAsync().WithPatience();
+        await first.DeliverAsync().WithTestTimeout();
 
         (await FindAsync()).ShouldBe(LaterResponse);
     }
@@ -55,16 +55,16 @@ public sealed class ResponseStoreDisconnectTests : DedicatedRedisTestBase
     public async Task Delayed_BeginAsync_call_does_not_extend_the_record()
     {
         var first = _network.DetainNextRequestContaining(Key);
-        await _locks.Answers.BeginAsync("a", new(5), Request, Day).WithPatience();
+        await _locks.Answers.BeginAsync("a", new(5), Request, Day).WithTestTimeout();
         await Server.CliAsync("EXPIRE", Key, "3600");
 
-        await first.DeliverAsync().WithPatience();
+        await first.DeliverAsync().WithTestTimeout();
 
         (await Server.CliAsync("TTL", Key)).Number.ShouldBeInRange(1, 3600);
     }
 
     private async Task KeepAsync(long token, byte[] response) =>
-        (await _locks.Answers.KeepAsync(new("a", new(token), Request, response, Day)).WithPatience()).ShouldBeTrue();
+        (await _locks.Answers.KeepAsync(new("a", new(token), Request, response, Day)).WithTestTimeout()).ShouldBeTrue();
 
-    private async Task<byte[]?> FindAsync() => (await _locks.Answers.FindAsync("a").WithPatience())?.Answer?.ToArray();
+    private async Task<byte[]?> FindAsync() => (await _locks.Answers.FindAsync("a").WithTestTimeout())?.Answer?.ToArray();
 }

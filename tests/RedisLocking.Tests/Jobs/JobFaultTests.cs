@@ -47,14 +47,14 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
         var lease = await AcquireAsync();
 
         var cut = _network.CutAfterNextRequestContaining(Record);
-        (await Records.BeginAsync(lease, Monday, 1, scheduler: null, default).WithPatience()).ShouldBe(JobStart.Started(1));
-        await cut.WithPatience();
+        (await Records.BeginAsync(lease, Monday, 1, scheduler: null, default).WithTestTimeout()).ShouldBe(JobStart.Started(1));
+        await cut.WithTestTimeout();
         cut = _network.CutAfterNextRequestContaining(Record);
-        (await Records.CompleteAsync(lease, Monday, default).WithPatience()).ShouldBeTrue();
-        await cut.WithPatience();
+        (await Records.CompleteAsync(lease, Monday, default).WithTestTimeout()).ShouldBeTrue();
+        await cut.WithTestTimeout();
 
         await Server.CliAsync("DEL", Lock);
-        (await Records.CompleteAsync(lease, Monday, default).WithPatience()).ShouldBeTrue();
+        (await Records.CompleteAsync(lease, Monday, default).WithTestTimeout()).ShouldBeTrue();
         (await StatusAsync()).Attempts.ShouldBe(1);
     }
 
@@ -62,12 +62,12 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     public async Task Delayed_calls_change_nothing_after_the_lock_is_passed_within_the_process()
     {
         var mutex = _locks.Mutex("report");
-        var first = await OutsideOfTheFlow.RunAsync(() => mutex.AcquireAsync(TimeSpan.Zero).AsTask());
+        var first = await SeparateAsyncFlow.RunAsync(() => mutex.AcquireAsync(TimeSpan.Zero).AsTask());
         await Records.BeginAsync(JobLease.From(first), Monday, 3, scheduler: null, default);
         var waiting = mutex.AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
         await first.ReleaseAsync();
         var late = JobLease.From(first);
-        var second = JobLease.From(await waiting.WithPatience());
+        var second = JobLease.From(await waiting.WithTestTimeout());
         second.LeaseId.ShouldBe(late.LeaseId + ".1");
         (await Records.BeginAsync(second, Monday, 3, scheduler: null, default)).ShouldBe(JobStart.Started(2));
 
@@ -96,7 +96,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     [Fact]
     public async Task Completion_succeeds_when_a_failover_lost_the_start_record()
     {
-        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("DEL", Record)).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("DEL", Record)).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
         var status = await StatusAsync();
         (status.LastStarted, status.LastCompleted).ShouldBe((Monday, Monday));
@@ -112,7 +112,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
 
         await Server.CliAsync("ACL", "SETUSER", "default", "+hmget");
 
-        (await call.WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await call.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
         async Task<long> CountRejectionsAsync() => (await Server.CliAsync("ACL", "LOG")).Items.Sum(entry => entry.Items[1].Number);
     }
@@ -120,18 +120,18 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     [Fact]
     [NotOnGarnet]
     public async Task Completion_is_recorded_when_Redis_reaches_its_memory_limit_during_the_run() =>
-        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("CONFIG", "SET", "maxmemory", "1")).WithPatience())
+        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("CONFIG", "SET", "maxmemory", "1")).WithTestTimeout())
             .ShouldBe(JobOutcome.Completed);
 
     [Fact]
     public async Task Job_record_does_not_grow_with_the_number_of_runs_and_expires_after_400_days()
     {
         var job = _locks.Job("report");
-        await job.RunOnceAsync(Monday, (_, _) => Task.CompletedTask).WithPatience();
+        await job.RunOnceAsync(Monday, (_, _) => Task.CompletedTask).WithTestTimeout();
         var afterOne = await StoredAsync();
 
         for (var hour = 1; hour < 200; hour++)
-            await job.RunOnceAsync(Monday.AddHours(hour), (_, _) => Task.CompletedTask).WithPatience();
+            await job.RunOnceAsync(Monday.AddHours(hour), (_, _) => Task.CompletedTask).WithTestTimeout();
 
         (await StoredAsync()).ShouldBe(afterOne);
         TimeSpan.FromSeconds((await Server.CliAsync("TTL", Record)).Number).ShouldBe(TimeSpan.FromDays(400), tolerance: TimeSpan.FromHours(1));
@@ -140,7 +140,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
             ((await Server.CliAsync("KEYS", Lock + "*")).Items.Count, (await Server.CliAsync("HGETALL", Record)).Texts.Sum(text => text!.Length));
     }
 
-    private async Task<JobLease> AcquireAsync() => JobLease.From(await _locks.Mutex("report").AcquireAsync(TimeSpan.Zero).WithPatience());
+    private async Task<JobLease> AcquireAsync() => JobLease.From(await _locks.Mutex("report").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
 
-    private Task<JobStatus> StatusAsync() => Records.ReadAsync("report", default).WithPatience();
+    private Task<JobStatus> StatusAsync() => Records.ReadAsync("report", default).WithTestTimeout();
 }

@@ -39,11 +39,11 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
         await Server.CliAsync("HMSET", Record, "since", "1704000000123");
         await CompleteAsVersion1Async("1704074400");
 
-        var status = await Job.GetStatusAsync().WithPatience();
+        var status = await Job.GetStatusAsync().WithTestTimeout();
         var registered = DateTimeOffset.FromUnixTimeMilliseconds(1704000000123);
         status.ShouldBe(new JobStatus(status.Now, Monday, Attempts: 2, Monday, Monday.AddSeconds(1.5)) { Registered = registered });
-        (await Job.RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.AlreadyCompleted);
-        (await Job.RunOnceAsync(Tuesday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.AlreadyCompleted);
+        (await Job.RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
         (await Server.CliAsync("HMGET", Record, "version", "started", "attempts", "completed", "since")).Texts.ShouldBe(
             ["2", "1704160800", "1", "1704160800", "1704000000123"]);
@@ -52,12 +52,12 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     [Fact]
     public async Task Attempt_after_a_rollback_is_not_attributed_to_the_last_scheduler()
     {
-        await Job.RecordSchedulerAsync(Monday).AsTask().WithPatience();
-        await Job.RunOnceAsync(Monday, Succeed).WithPatience();
+        await Job.RecordSchedulerAsync(Monday).AsTask().WithTestTimeout();
+        await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout();
 
         await CompleteAsVersion1Async("1704160800");
 
-        var status = await Job.GetStatusAsync().WithPatience();
+        var status = await Job.GetStatusAsync().WithTestTimeout();
         (status.LastCompleted, status.StartedBy, status.Scheduler).ShouldBe((Tuesday, null, Shop));
     }
 
@@ -66,9 +66,9 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     {
         await Server.CliAsync("HMSET", Record, "version", "3", "scheduler", "Shop\n\n\nmore");
 
-        await Job.RunOnceAsync(Monday, Succeed).WithPatience();
+        await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout();
 
-        (await Job.GetStatusAsync().WithPatience()).Scheduler.ShouldBe(Shop);
+        (await Job.GetStatusAsync().WithTestTimeout()).Scheduler.ShouldBe(Shop);
         (await Server.CliAsync("HMGET", Record, "version")).Texts.ShouldBe(["3"]);
     }
 
@@ -81,13 +81,13 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
         await Job.RunOnceAsync(Monday, async (_, _) =>
         {
             var before = await Server.ScriptsRunAsync();
-            waiting = OutsideOfTheFlow.RunAsync(() => billing.RunOnceAsync(Monday, Succeed, CancellationToken.None));
+            waiting = SeparateAsyncFlow.RunAsync(() => billing.RunOnceAsync(Monday, Succeed, CancellationToken.None));
             await Eventually.BecomesTrueAsync(async () => await Server.ScriptsRunAsync() > before, "the other application has read the record");
-        }).WithPatience();
+        }).WithTestTimeout();
 
-        (await waiting.WithPatience()).ShouldBe(JobOutcome.AlreadyCompleted);
-        await billing.RunOnceAsync(Monday, Succeed).WithPatience();
-        await Job.RunOnceAsync(Monday, Succeed).WithPatience();
+        (await waiting.WithTestTimeout()).ShouldBe(JobOutcome.AlreadyCompleted);
+        await billing.RunOnceAsync(Monday, Succeed).WithTestTimeout();
+        await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout();
         await _locks.DisposeAsync();
 
         _log.Count("has started a job of that name").ShouldBe(2);

@@ -38,7 +38,7 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     [Fact]
     public async Task Leases_are_renewed_while_the_logger_and_the_metrics_listener_block()
     {
-        var lease = (RedisLease)await _locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = (RedisLease)await _locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         _application.Block();
 
         for (var renewal = 0; renewal < 5; renewal++)
@@ -59,7 +59,7 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     [InlineData(true, 20_000)]
     public async Task Every_holder_is_notified_of_a_loss_in_time_while_the_logger_and_the_metrics_listener_block(bool inSession, int count)
     {
-        var session = inSession ? await _locks.OpenSessionAsync().WithPatience() : null;
+        var session = inSession ? await _locks.OpenSessionAsync().WithTestTimeout() : null;
         var lost = await HoldAsync(count, name => session?.Mutex(name) ?? _locks.Mutex(name));
         _network.HoldRequests();
         _application.Block();
@@ -92,7 +92,7 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     {
         var unblock = new TaskCompletionSource();
         var lost = await HoldAsync(200, name => _locks.Mutex(name));
-        var notified = lost.Where((_, index) => index % 10 != 0).Select(token => token.CancelledAsync()).ToArray();
+        var notified = lost.Where((_, index) => index % 10 != 0).Select(token => token.WaitForCancellationAsync()).ToArray();
         foreach (var token in lost.Where((_, index) => index % 10 == 0))
             token.Register(unblock.Task.Wait);
         _network.HoldRequests();
@@ -114,32 +114,32 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     {
         _application.Throw();
 
-        var first = await _locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var first = await _locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var second = _locks.Mutex("job").AcquireAsync(Ttl).AsTask();
 
-        (await first.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        (await (await second.WithPatience()).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await first.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await (await second.WithTestTimeout()).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
     public async Task Session_holders_are_notified_before_the_session_locks_are_released()
     {
-        var session = await _locks.OpenSessionAsync().WithPatience();
+        var session = await _locks.OpenSessionAsync().WithTestTimeout();
         var lost = await HoldAsync(100, name => session.Mutex(name));
         var calls = _network.ScriptCalls;
         _application.Block();
 
         var closing = session.CloseAsync().AsTask();
 
-        await Task.WhenAll(lost.Select(token => token.CancelledAsync()));
+        await Task.WhenAll(lost.Select(token => token.WaitForCancellationAsync()));
         _network.ScriptCalls.ShouldBe(calls);
         _application.Unblock();
-        (await closing.WithPatience()).ShouldBeTrue();
+        (await closing.WithTestTimeout()).ShouldBeTrue();
     }
 
     private static Task<CancellationToken[]> HoldAsync(int count, Func<LockName, IDistributedLock> createLock) =>
-        Task.WhenAll(Enumerable.Range(0, count).Select(async index => (await createLock($"device:{index}").AcquireAsync(TimeSpan.Zero)).Lost)).WithPatience();
+        Task.WhenAll(Enumerable.Range(0, count).Select(async index => (await createLock($"device:{index}").AcquireAsync(TimeSpan.Zero)).Lost)).WithTestTimeout();
 
     // Timers fire on the thread that advances the clock, which would hang if they called application code.
-    private Task AdvanceAsync(TimeSpan by) => Task.Run(() => _time.Advance(by)).WithPatience();
+    private Task AdvanceAsync(TimeSpan by) => Task.Run(() => _time.Advance(by)).WithTestTimeout();
 }

@@ -16,9 +16,9 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
     public async Task Message_handling_completes_before_Redis_receives_the_release()
     {
         await using var network = TcpProxy.Start(redis.Server.Port);
-        await using var locks = Providers.Open(network.Endpoint, options => (options.KeyPrefix, options.OperationDeadline) = (_prefix, Patience.ForCall));
+        await using var locks = Providers.Open(network.Endpoint, options => (options.KeyPrefix, options.OperationDeadline) = (_prefix, TestTimeouts.ServerCall));
 
-        await RunAsync(locks, WhenLost.Signal, () => Task.Run(network.HoldRequests)).WithPatience();
+        await RunAsync(locks, WhenLost.Signal, () => Task.Run(network.HoldRequests)).WithTestTimeout();
 
         (await redis.Server.KeysAsync(_prefix)).ShouldContain(Key);
         network.PassRequests();
@@ -29,7 +29,7 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
     {
         await using var locks = Providers.Open(redis.Server, options => options.KeyPrefix = _prefix);
 
-        await Should.ThrowAsync<LockLostException>(() => RunAsync(locks, WhenLost.Abort, () => redis.Server.CliAsync("DEL", Key)).WithPatience());
+        await Should.ThrowAsync<LockLostException>(() => RunAsync(locks, WhenLost.Abort, () => redis.Server.CliAsync("DEL", Key)).WithTestTimeout());
     }
 
     private static Task<bool> RunAsync(ILockProvider locks, WhenLost whenLost, Func<Task> work)

@@ -37,7 +37,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
-        _network = DisposeAfterTest(TcpProxy.Start(Server.Port, new ImitatedDelete(command: null)));
+        _network = DisposeAfterTest(TcpProxy.Start(Server.Port, new SimulatedNativeDelete(command: null)));
         _locks = Open(inBackground: true);
     }
 
@@ -62,7 +62,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         var release = lease.ReleaseAsync().AsTask();
         release.IsCompleted.ShouldBeFalse();
         _network.PassRequests();
-        (await release.WithPatience()).ShouldBeTrue();
+        (await release.WithTestTimeout()).ShouldBeTrue();
         (await Server.KeysAsync()).ShouldNotContain(Key);
     }
 
@@ -74,7 +74,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     {
         await using var locks = providerOption
             ? Open(inBackground: true)
-            : Providers.Open(_network.Endpoint, options => options.OperationDeadline = Patience.ForCall);
+            : Providers.Open(_network.Endpoint, options => options.OperationDeadline = TestTimeouts.ServerCall);
         var lease = await locks.Mutex(Name, new LeaseOptions { ReleaseInBackground = lockOption }).AcquireAsync(TimeSpan.Zero);
         _network.HoldRequests();
 
@@ -99,7 +99,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
 
         await Eventually.BecomesTrueAsync(() => _network.ScriptCalls >= before + 2, "both calls are sent");
         _network.PassReplies();
-        (await next.WithPatience()).ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(lease.FencingToken);
+        (await next.WithTestTimeout()).ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
     [Theory]
@@ -164,7 +164,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
                 var wanted = worker % 4 == 3 ? _locks.Mutex($"own:{worker}") : _locks.Semaphore(Name, Workers * 3 / 4);
                 await (await wanted.AcquireAsync(TimeSpan.Zero)).DisposeAsync();
             }
-        }))).WithPatience();
+        }))).WithTestTimeout();
 
         await _locks.DisposeAsync();
         (await Server.KeysAsync()).ShouldBe(["locks:token"]);
@@ -195,13 +195,13 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     {
         await using var other = await Waiting.Peer.OpenAsync(Server);
         var lease = (await TryAcquireAsync("mutex"))!;
-        var wait = OutsideOfTheFlow.RunAsync(() => other.Locks.Mutex(Name).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
+        var wait = SeparateAsyncFlow.RunAsync(() => other.Locks.Mutex(Name).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
         await other.UntilJoinedAsync();
 
         await lease.DisposeAsync();
 
-        await Should.ThrowAsync<LockConflictException>(() => _locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience());
-        await (await wait.WithPatience()).DisposeAsync();
+        await Should.ThrowAsync<LockConflictException>(() => _locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout());
+        await (await wait.WithTestTimeout()).DisposeAsync();
     }
 
     [Fact]
@@ -216,14 +216,14 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     [Fact]
     public async Task RunAsync_does_not_wait_for_the_release_reply_and_still_throws_for_a_known_loss()
     {
-        await _locks.AllOf("a", "b").RunAsync((_, _) => Task.Run(_network.HoldRequests, CancellationToken.None)).WithPatience();
+        await _locks.AllOf("a", "b").RunAsync((_, _) => Task.Run(_network.HoldRequests, CancellationToken.None)).WithTestTimeout();
         Releases("released").ShouldBe(0);
         _network.PassRequests();
 
         await Should.ThrowAsync<LockLostException>(() => _locks.Mutex(Name).RunAsync(async (lease, _) =>
         {
             await _locks.Administration.ForceReleaseAsync(Name, CancellationToken.None);
-            await lease.Lost.CancelledAsync();
+            await lease.Lost.WaitForCancellationAsync();
         }));
     }
 
@@ -254,7 +254,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         await Task.Delay(50);
         _network.PassRequests();
 
-        await closing.WithPatience();
+        await closing.WithTestTimeout();
         (await Server.KeysAsync()).ShouldNotContain(Key);
     }
 
@@ -268,7 +268,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
 
         disposals.FindIndex(disposal => !disposal.IsCompleted).ShouldBe(BackgroundReleases.MaxPending);
         _network.PassRequests();
-        await disposals[^1].WithPatience();
+        await disposals[^1].WithTestTimeout();
     }
 
     [Fact]
@@ -296,7 +296,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         var called = call();
         await Task.Delay(20);
         _network.PassRequests();
-        return await called.WithPatience();
+        return await called.WithTestTimeout();
     }
 
     private async Task<ILockLease?> TryAcquireAsync(string kind, string name = Name) => kind switch
@@ -314,7 +314,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     private double Releases(string result) => _measured.Sum("redislocking.releases", $"redislocking.lock.kind=mutex redislocking.result={result}");
 
     private RedisLockProvider Open(bool inBackground) => new(
-        new RedisLockOptions { ConnectionString = _network.Endpoint, OperationDeadline = Patience.ForCall, ReleaseInBackground = inBackground },
+        new RedisLockOptions { ConnectionString = _network.Endpoint, OperationDeadline = TestTimeouts.ServerCall, ReleaseInBackground = inBackground },
         loggerFactory: _log,
         meterFactory: _measured);
 }

@@ -33,7 +33,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         await using var lease = await AcquireAsync(locks);
         var transaction = await BeginAsync(lease);
 
-        (await transaction.ExecuteAsync().WithPatience()).ShouldBeTrue();
+        (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
         (await WrittenAsync()).ShouldBe(lease.FencingToken.ToString());
         (await Server.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId + "+");
@@ -47,7 +47,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         await using var locks = Open();
         await using var lease = await AcquireAsync(locks);
 
-        var exception = await Should.ThrowAsync<ArgumentException>(() => lease.GuardAsync(_connection!.GetDatabase(3).CreateTransaction()).WithPatience());
+        var exception = await Should.ThrowAsync<ArgumentException>(() => lease.GuardAsync(_connection!.GetDatabase(3).CreateTransaction()).WithTestTimeout());
 
         exception.Message.ShouldContain("in the logical database 0 of its server, and the transaction is in 3");
     }
@@ -65,7 +65,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         {
             await lease.GuardAsync(transaction).ConfigureAwait(false);
             return Environment.StackTrace;
-        }).WithPatience();
+        }).WithTestTimeout();
 
         callers.ShouldNotContain("StackExchange");
     }
@@ -79,7 +79,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
 
         await Server.CliAsync("DEL", Key);
 
-        (await transaction.ExecuteAsync().WithPatience()).ShouldBeFalse();
+        (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
         (await WrittenAsync()).ShouldBeNull();
     }
 
@@ -93,10 +93,10 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         await Server.CliAsync("DEL", Key);
         await using var next = await AcquireAsync(others);
 
-        (await transaction.ExecuteAsync().WithPatience()).ShouldBeFalse();
+        (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
 
         (await WrittenAsync()).ShouldBeNull();
-        (await (await BeginAsync(next)).ExecuteAsync().WithPatience()).ShouldBeTrue();
+        (await (await BeginAsync(next)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
         (await WrittenAsync()).ShouldBe(next.FencingToken.ToString());
     }
 
@@ -122,7 +122,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         var begun = await BeginAsync(lease);
         await lease.ReleaseAsync();
 
-        (await begun.ExecuteAsync().WithPatience()).ShouldBeFalse();
+        (await begun.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
         await BeginAsync(lease).ShouldThrowAsync<LockLostException>();
     }
 
@@ -140,11 +140,11 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         var after = more.Mutex("order:42").AcquireAsync(Long, leave.Token).AsTask();
         await Server.UntilQueuedAsync(Key, entries: 2);
 
-        (await transaction.ExecuteAsync().WithPatience()).ShouldBeTrue();
+        (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
         await leave.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => before.WithPatience());
-        await Should.ThrowAsync<OperationCanceledException>(() => after.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => before.WithTestTimeout());
+        await Should.ThrowAsync<OperationCanceledException>(() => after.WithTestTimeout());
     }
 
     [Fact]
@@ -157,10 +157,10 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         var coming = WaitRepeatedlyAsync(others, done.Token);
 
         for (var round = 0; round < 200; round++)
-            (await (await BeginAsync(lease)).ExecuteAsync().WithPatience()).ShouldBeTrue($"round {round}");
+            (await (await BeginAsync(lease)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue($"round {round}");
 
         await done.CancelAsync();
-        (await coming.WithPatience()).ShouldBeGreaterThan(0);
+        (await coming.WithTestTimeout()).ShouldBeGreaterThan(0);
     }
 
     // The value in Redis identifies the process's lock entry, which can normally pass from lease to lease. A pinned entry must not be passed.
@@ -173,11 +173,11 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         var late = await BeginAsync(lease);
 
         await lease.ReleaseAsync();
-        await using var held = await next.WithPatience();
+        await using var held = await next.WithTestTimeout();
 
         held.LeaseId.ShouldNotStartWith(lease.LeaseId);
-        (await late.ExecuteAsync().WithPatience()).ShouldBeFalse();
-        (await (await BeginAsync(held)).ExecuteAsync().WithPatience()).ShouldBeTrue();
+        (await late.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
+        (await (await BeginAsync(held)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -187,10 +187,10 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         var first = await AcquireAsync(locks);
         var next = locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await first.ReleaseAsync();
-        await using var passed = await next.WithPatience();
+        await using var passed = await next.WithTestTimeout();
         passed.LeaseId.ShouldStartWith(first.LeaseId);
 
-        (await (await BeginAsync(passed)).ExecuteAsync().WithPatience()).ShouldBeTrue();
+        (await (await BeginAsync(passed)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -202,7 +202,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         var left = await TtlAsync();
         await Eventually.BecomesTrueAsync(async () => await TtlAsync() is var now && (now > left || (left = now) < 0), "the lease was renewed");
 
-        (await transaction.ExecuteAsync().WithPatience()).ShouldBeTrue();
+        (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     {
         await using var locks = Open();
         await using var lease = await locks.Mutex("order:42", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) })
-            .AcquireAsync(TimeSpan.Zero).WithPatience();
+            .AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await Eventually.BecomesTrueAsync(
             async () =>
@@ -233,15 +233,15 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     {
         await using var locks = Open();
         await using var first = await AcquireAsync(locks);
-        await using var other = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var other = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var both = Substitute.For<ILockLease>();
         both.Parts.Returns([first, other]);
-        (await (await BeginAsync(both)).ExecuteAsync().WithPatience()).ShouldBeTrue();
+        (await (await BeginAsync(both)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
         var transaction = await BeginAsync(both);
         await Server.CliAsync("DEL", $"{_prefix}:{{order:43}}");
 
-        (await transaction.ExecuteAsync().WithPatience()).ShouldBeFalse();
+        (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
     }
 
     [Fact]
@@ -266,7 +266,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         var transaction = connection.GetDatabase().CreateTransaction();
 
         server.Pause();
-        await lease.GuardAsync(transaction).WithPatience().ShouldThrowAsync<LockUnavailableException>();
+        await lease.GuardAsync(transaction).WithTestTimeout().ShouldThrowAsync<LockUnavailableException>();
         server.Resume();
 
         lease.ThrowIfLost();
@@ -280,12 +280,12 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         options.LocalPassBudget = TimeSpan.FromSeconds(1);
     });
 
-    private static Task<ILockLease> AcquireAsync(RedisLockProvider locks) => locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+    private static Task<ILockLease> AcquireAsync(RedisLockProvider locks) => locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
     private async Task<ITransaction> BeginAsync(ILockLease lease)
     {
         var transaction = Database.CreateTransaction();
-        await lease.GuardAsync(transaction).WithPatience();
+        await lease.GuardAsync(transaction).WithTestTimeout();
         _ = transaction.StringSetAsync(Written, lease.FencingToken.Value);
         return transaction;
     }

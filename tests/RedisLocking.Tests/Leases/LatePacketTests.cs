@@ -23,8 +23,8 @@ public sealed class LatePacketTests : LostReplyTestBase
     public async Task A_late_renewal_never_shortens_a_lease(string kind)
     {
         await using var lease = kind == "leader"
-            ? await Peer.Locks.Election("job").CampaignAsync("me").WithPatience()
-            : await Peer.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+            ? await Peer.Locks.Election("job").CampaignAsync("me").WithTestTimeout()
+            : await Peer.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var entry = ((RedisLease)lease).Entry;
         string[] call = kind switch
         {
@@ -34,9 +34,9 @@ public sealed class LatePacketTests : LostReplyTestBase
         };
 
         (await Server.CliAsync(["EVAL", .. call, "60000", entry.Id])).Text.ShouldEndWith("\u0001");
-        (await entry.Owner.PinAsync(entry, TimeSpan.FromMinutes(1)).WithPatience()).ShouldBeTrue();
+        (await entry.Owner.PinAsync(entry, TimeSpan.FromMinutes(1)).WithTestTimeout()).ShouldBeTrue();
 
-        var seen = await Others.Locks.Administration.FindAsync("job").WithPatience();
+        var seen = await Others.Locks.Administration.FindAsync("job").WithTestTimeout();
         (seen!.Holders.ShouldHaveSingleItem().ExpiresIn > Ttl / 2).ShouldBeTrue();
     }
 
@@ -46,36 +46,36 @@ public sealed class LatePacketTests : LostReplyTestBase
     [InlineData("writer")]
     public async Task Delayed_forced_release_does_not_affect_a_later_holder(string kind)
     {
-        var first = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var first = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var late = Peer.Network.DetainNextRequestContaining(GetHash(kind == "mutex" ? MutexScripts.All.Force : PermitScripts.All.Force));
-        await Should.ThrowAsync<LockUnavailableException>(() => Peer.Locks.Administration.ForceReleaseAsync("job").WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => Peer.Locks.Administration.ForceReleaseAsync("job").WithTestTimeout());
         await first.DisposeAsync();
-        var next = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var next = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await late.DeliverAsync().WithPatience();
+        await late.DeliverAsync().WithTestTimeout();
 
-        (await next.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await next.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
     [NotOnGarnet]
     public async Task Delayed_handoff_message_for_a_reader_does_not_affect_its_upgrade()
     {
-        var reader = await Peer.Locks.ReadLock("job").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var writer = await reader.TryUpgradeAsync(TimeSpan.Zero).WithPatience();
+        var reader = await Peer.Locks.ReadLock("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var writer = await reader.TryUpgradeAsync(TimeSpan.Zero).WithTestTimeout();
         var before = await Server.ScriptsRunAsync();
 
         await Server.CliAsync("PUBLISH", Peer.WakeChannel, $"v1 {reader.FencingToken} 1000 {reader.LeaseId} {Key}");
         await Server.UntilScriptRunAsync(before);
 
-        (await writer!.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await writer!.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
     public async Task Delayed_poll_does_not_unpin_the_lock()
     {
-        await using var lease = (RedisLease)await Peer.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await lease.PinAsync().WithPatience();
+        await using var lease = (RedisLease)await Peer.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await lease.PinAsync().WithTestTimeout();
 
         await Server.CliAsync(
             "EVAL", MutexScripts.All.Poll.Text, "3", Key, $"{Key}:queue", "locks:token", lease.LeaseId, "60000", "1", "0", "1000", "locks:wake:", "30000");

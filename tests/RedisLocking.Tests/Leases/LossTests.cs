@@ -29,7 +29,7 @@ public sealed class LossTests
             await server.KillAsync();
         try
         {
-            (await lost.Task.WithPatience()).ShouldBeLessThan(left);
+            (await lost.Task.WithTestTimeout()).ShouldBeLessThan(left);
             Should.Throw<LockLostException>(lease.ThrowIfLost);
         }
         finally
@@ -87,7 +87,7 @@ public sealed class LossTests
 
         // Use another thread, because a reply that arrives before the await would block the test thread.
         var blocking = Task.Run(BlockAfterAcquireAsync);
-        await isBlocking.Task.WithPatience();
+        await isBlocking.Task.WithTestTimeout();
 
         await using (var other = await locks.Mutex("c").AcquireAsync(TimeSpan.Zero).AsTask().WaitAsync(TimeSpan.FromSeconds(20)))
         {

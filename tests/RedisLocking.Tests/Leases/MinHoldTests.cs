@@ -21,7 +21,7 @@ public sealed class MinHoldTests : LostReplyTestBase
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
     public async Task Delayed_calls_with_the_lease_ID_do_not_change_the_MinHold_remainder(string kind)
     {
-        var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await lease.DisposeAsync();
         var scripts = kind == "mutex" ? MutexScripts.All : PermitScripts.All;
         var id = lease.LeaseId;
@@ -50,15 +50,15 @@ public sealed class MinHoldTests : LostReplyTestBase
     [InlineData("mutex", true)]
     public async Task Lost_release_is_retried_with_the_MinHold_remainder(string kind, bool isDetached)
     {
-        var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var detached = isDetached ? Peer.Locks.Attach(await lease.DetachAsync().WithPatience()) : null;
+        var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var detached = isDetached ? Peer.Locks.Attach(await lease.DetachAsync().WithTestTimeout()) : null;
         var lost = Peer.Network.DetainNextRequestContaining(Released);
 
-        await Should.ThrowAsync<LockUnavailableException>(() => (detached?.ReleaseAsync() ?? lease.ReleaseAsync()).WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => (detached?.ReleaseAsync() ?? lease.ReleaseAsync()).WithTestTimeout());
 
         await Eventually.BecomesTrueAsync(() => Peer.Locks.SweepCount == 0, "the release was retried");
         await ShouldKeepRemainderAsync();
-        await lost.DeliverAsync().WithPatience();
+        await lost.DeliverAsync().WithTestTimeout();
         await ShouldKeepRemainderAsync();
     }
 
@@ -66,7 +66,7 @@ public sealed class MinHoldTests : LostReplyTestBase
     public async Task MinHold_survives_closing_the_provider_right_after_a_background_release()
     {
         var locks = Providers.Open(Server, options => options.ReleaseInBackground = true);
-        await locks.Mutex("job", TenMinutes).RunAsync((_, _) => Task.CompletedTask).WithPatience();
+        await locks.Mutex("job", TenMinutes).RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
 
         await locks.DisposeAsync();
 
@@ -77,13 +77,13 @@ public sealed class MinHoldTests : LostReplyTestBase
     public async Task MinHold_applies_when_the_holder_releases_because_its_provider_closes()
     {
         var locks = Providers.Open(Server);
-        var lease = await locks.Mutex("job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await locks.Mutex("job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var closing = locks.DisposeAsync().AsTask();
-        await lease.Lost.CancelledAsync();
+        await lease.Lost.WaitForCancellationAsync();
 
         await lease.DisposeAsync();
 
-        await closing.WithPatience();
+        await closing.WithTestTimeout();
         await ShouldKeepRemainderAsync();
     }
 
@@ -93,10 +93,10 @@ public sealed class MinHoldTests : LostReplyTestBase
     [NotOnGarnet]
     public async Task MinHold_applies_on_a_server_at_its_memory_limit(string kind)
     {
-        var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Server.CliAsync("CONFIG", "SET", "maxmemory", "1");
 
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         await Server.CliAsync("CONFIG", "SET", "maxmemory", "0");
         await ShouldKeepRemainderAsync();
@@ -110,17 +110,17 @@ public sealed class MinHoldTests : LostReplyTestBase
         var both = Peer.Locks.AllOf(Peer.Locks.Mutex("job", TenMinutes), Peer.Locks.Semaphore("other", 1, TenMinutes));
         await Server.CliAsync("ACL", "SETUSER", "default", "-zscore");
 
-        await Should.ThrowAsync<LockUnavailableException>(() => both.TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => both.TryAcquireDetachedAsync(TimeSpan.Zero).WithTestTimeout());
 
         await Server.CliAsync("ACL", "SETUSER", "default", "+zscore");
         (await Server.CliAsync("GET", "locks:token")).Text.ShouldNotBeNull("the locks were granted");
-        (await Others.Locks.Administration.FindAsync("job").WithPatience()).ShouldBeNull();
+        (await Others.Locks.Administration.FindAsync("job").WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task MinHold_does_not_extend_the_TTL_of_a_held_lock()
     {
-        await using var lease = await Peer.Locks.Mutex("job", TenMinutes with { Ttl = TimeSpan.FromMinutes(1) }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await Peer.Locks.Mutex("job", TenMinutes with { Ttl = TimeSpan.FromMinutes(1) }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(1, 60_000);
     }
@@ -129,9 +129,9 @@ public sealed class MinHoldTests : LostReplyTestBase
     public async Task Token_that_is_ahead_of_the_clock_does_not_extend_the_MinHold_of_a_handle()
     {
         await Server.CliAsync("SET", "locks:token", "8000000000000000");
-        var handle = await Peer.Locks.Mutex("job", TenMinutes).TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
+        var handle = await Peer.Locks.Mutex("job", TenMinutes).TryAcquireDetachedAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await Others.Locks.Attach(handle!).ReleaseAsync().WithPatience();
+        await Others.Locks.Attach(handle!).ReleaseAsync().WithTestTimeout();
 
         await ShouldKeepRemainderAsync();
     }
@@ -139,9 +139,9 @@ public sealed class MinHoldTests : LostReplyTestBase
     [Fact]
     public async Task MinHold_of_a_permit_does_not_shorten_the_lease_of_another_holder()
     {
-        await using var other = await Peer.Locks.Semaphore("job", 2).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var other = await Peer.Locks.Semaphore("job", 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await Peer.Locks.Semaphore("job", 2, TenMinutes).RunAsync((_, _) => Task.CompletedTask).WithPatience();
+        await Peer.Locks.Semaphore("job", 2, TenMinutes).RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
 
         (await Server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan((long)(Ttl / 2).TotalMilliseconds);
     }
@@ -151,7 +151,7 @@ public sealed class MinHoldTests : LostReplyTestBase
     {
         await using var client = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync(
             $"{Server.ConnectionString},connectTimeout=30000,asyncTimeout=30000");
-        var lease = await Peer.Locks.Mutex("job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Peer.Locks.Mutex("job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var transaction = client.GetDatabase().CreateTransaction();
         await lease.GuardAsync(transaction);
         _ = transaction.StringSetAsync("report", "late");
@@ -163,7 +163,7 @@ public sealed class MinHoldTests : LostReplyTestBase
 
     private async Task ShouldKeepRemainderAsync()
     {
-        var remainder = (await Others.Locks.Administration.FindAsync("job").WithPatience()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
+        var remainder = (await Others.Locks.Administration.FindAsync("job").WithTestTimeout()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
         remainder.LeaseId.ShouldContain(Released);
         remainder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(8), TimeSpan.FromMinutes(10) + TimeSpan.FromMilliseconds(1));
         (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(480_000, 600_001);

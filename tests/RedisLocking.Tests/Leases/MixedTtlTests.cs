@@ -20,7 +20,7 @@ public sealed class MixedTtlTests
         List<ILockLease> leases = [];
         foreach (var (number, ttl) in ttls.Index())
         {
-            leases.Add(await CreateLock(peer.Locks, kind, $"n{number}", new LeaseOptions { Ttl = ttl }).AcquireAsync(TimeSpan.Zero).WithPatience());
+            leases.Add(await CreateLock(peer.Locks, kind, $"n{number}", new LeaseOptions { Ttl = ttl }).AcquireAsync(TimeSpan.Zero).WithTestTimeout());
             await server.CliAsync("PEXPIRE", $"locks:{{n{number}}}", "600000");
         }
 
@@ -38,7 +38,7 @@ public sealed class MixedTtlTests
 
         await Eventually.BecomesTrueAsync(
             () => peer.Measured.Values("redislocking.call.locks", "redislocking.operation=renew").Any(locks => locks > 1), "renewals have shared a call");
-        await Task.WhenAll(leases.Select(lease => lease.DisposeAsync().AsTask())).WithPatience();
+        await Task.WhenAll(leases.Select(lease => lease.DisposeAsync().AsTask())).WithTestTimeout();
     }
 
     private static IDistributedLock CreateLock(RedisLockProvider locks, string kind, string name, LeaseOptions options) => kind switch

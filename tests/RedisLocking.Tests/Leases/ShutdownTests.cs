@@ -102,7 +102,7 @@ public sealed class ShutdownTests(RedisServerFixture redis)
         var cut = network.CutAfterNextRequestContaining("{held}");
         await network.RefuseConnectionsAsync();
         await Should.ThrowAsync<LockUnavailableException>(async () => await lease.ReleaseAsync());
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
 
         await locks.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
     }

@@ -30,7 +30,7 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
     [Fact]
     public async Task Holder_of_multiple_locks_detects_its_loss_before_the_timer_fires()
     {
-        await using var lease = await _peer.Locks.AllOf("a", "b").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await _peer.Locks.AllOf("a", "b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
 
         _time.StepWallClock(Ttl);
@@ -49,7 +49,7 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
         Sleep(Ttl / 2);
         _peer.Network.PassReplies();
 
-        await using var lease = await _time.CreepUntilAsync(waiting).WithPatience();
+        await using var lease = await _time.AdvanceSlowlyUntilAsync(waiting).WithTestTimeout();
         lease.ThrowIfLost();
     }
 
@@ -77,7 +77,7 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
-    private Task<ILockLease> AcquireAsync() => _peer.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+    private Task<ILockLease> AcquireAsync() => _peer.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
     private void Sleep(TimeSpan time)
     {

@@ -10,5 +10,5 @@ namespace RedisLocking.Tests.Leases;
 internal static class TransactionClient
 {
     public static Task<ConnectionMultiplexer> ConnectAsync(RedisServer server) =>
-        ConnectionMultiplexer.ConnectAsync(server.ConnectionString + ",syncTimeout=30000,connectTimeout=30000").WithPatience();
+        ConnectionMultiplexer.ConnectAsync(server.ConnectionString + ",syncTimeout=30000,connectTimeout=30000").WithTestTimeout();
 }

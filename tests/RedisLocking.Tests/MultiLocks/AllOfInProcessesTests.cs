@@ -50,7 +50,7 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
             for (var round = 0; round < Rounds; round++)
             {
                 var leases = await Task.WhenAll(
-                    Enumerable.Range(0, 2 * Processes).Select(caller => Task.Run(() => BothAsync(peers[caller / 2], caller)))).WithPatience();
+                    Enumerable.Range(0, 2 * Processes).Select(caller => Task.Run(() => BothAsync(peers[caller / 2], caller)))).WithTestTimeout();
 
                 leases.ShouldContain(lease => lease != null);
                 foreach (var lease in leases)

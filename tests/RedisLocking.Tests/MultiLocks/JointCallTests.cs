@@ -23,9 +23,9 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     [Fact]
     public async Task Joint_call_acquires_nothing_when_the_last_of_three_locks_is_held()
     {
-        await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await _peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await _peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 
         (await Server.KeysAsync()).ShouldBe(["locks:token", "locks:{c}"]);
     }
@@ -35,14 +35,14 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     {
         var cut = _peer.Network.CutAfterNextRequestContaining("{b}");
 
-        var lease = await Mixed(_peer).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await Mixed(_peer).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         lease.ThrowIfLost();
         (await Server.CliAsync("GET", "locks:{a}")).Text.ShouldBe(lease.Parts[0].LeaseId);
         (await Server.HoldersAsync("locks:{b}")).ShouldBe([lease.Parts[1].LeaseId]);
         (await Server.HoldersAsync("locks:{c}")).ShouldBe([lease.Parts[2].LeaseId]);
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }
 
@@ -51,8 +51,8 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     {
         await _peer.Network.RefuseConnectionsAsync();
         var cut = _peer.Network.CutAfterNextRequestContaining("{b}");
-        await Should.ThrowAsync<LockUnavailableException>(() => Mixed(_peer).TryAcquireAsync().WithPatience());
-        await cut.WithPatience();
+        await Should.ThrowAsync<LockUnavailableException>(() => Mixed(_peer).TryAcquireAsync().WithTestTimeout());
+        await cut.WithTestTimeout();
         (await Server.KeysAsync()).ShouldBe(["locks:token", "locks:{a}", "locks:{b}", "locks:{c}"]);
 
         _peer.Network.AcceptConnections();
@@ -64,8 +64,8 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     public async Task Joint_call_that_arrives_after_its_timeout_leaves_no_lock_held()
     {
         var detained = _peer.Network.DetainNextRequestContaining("{b}");
-        await Should.ThrowAsync<LockUnavailableException>(() => Mixed(_peer).TryAcquireAsync().WithPatience());
-        await detained.Caught.WithPatience();
+        await Should.ThrowAsync<LockUnavailableException>(() => Mixed(_peer).TryAcquireAsync().WithTestTimeout());
+        await detained.Caught.WithTestTimeout();
 
         await detained.DeliverAsync();
 
@@ -75,7 +75,7 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     [Fact]
     public async Task Caller_of_a_single_lock_succeeds_when_a_concurrent_joint_call_fails_on_another_lock()
     {
-        await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         _peer.Network.HoldReplies();
         var before = _peer.Network.ScriptCalls;
         var three = _peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().AsTask();
@@ -84,16 +84,16 @@ public sealed class JointCallTests : DedicatedRedisTestBase
         var single = _peer.Locks.Mutex("a").TryAcquireAsync().AsTask();
         _peer.Network.PassReplies();
 
-        (await three.WithPatience()).ShouldBeNull();
-        await using var lease = (await single.WithPatience()).ShouldNotBeNull();
+        (await three.WithTestTimeout()).ShouldBeNull();
+        await using var lease = (await single.WithTestTimeout()).ShouldNotBeNull();
     }
 
     [Fact]
     public async Task AllOf_waits_in_turn_for_each_lock_that_is_held_elsewhere()
     {
-        var writer = await _others.Locks.WriteLock("b").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var permit = await _others.Locks.Semaphore("c", 1).AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await Mixed(_peer).TryAcquireAsync().WithPatience()).ShouldBeNull();
+        var writer = await _others.Locks.WriteLock("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var permit = await _others.Locks.Semaphore("c", 1).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await Mixed(_peer).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         var waiting = Mixed(_peer).AcquireAsync(Long).AsTask();
         await Server.UntilQueuedAsync("locks:{b}");
 
@@ -101,10 +101,10 @@ public sealed class JointCallTests : DedicatedRedisTestBase
         await Server.UntilQueuedAsync("locks:{c}");
         await permit.DisposeAsync();
 
-        var lease = await waiting.WithPatience();
+        var lease = await waiting.WithTestTimeout();
         lease.Parts.Select(part => part.Name.Value).ShouldBe(["a", "b", "c"]);
-        await using var otherReader = await _others.Locks.ReadLock("b").AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        await using var otherReader = await _others.Locks.ReadLock("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     private static IDistributedLock Mixed(Peer peer) =>

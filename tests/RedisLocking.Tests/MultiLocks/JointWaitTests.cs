@@ -30,9 +30,9 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     [Fact]
     public async Task Wait_that_times_out_after_the_first_attempt_tries_each_lock_once()
     {
-        await using var last = await _others.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var last = await _others.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await _locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromTicks(1)).WithPatience()).ShouldBeNull();
+        (await _locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromTicks(1)).WithTestTimeout()).ShouldBeNull();
 
         await UntilFreeAsync("a");
     }
@@ -42,14 +42,14 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     [InlineData("b", "c")]
     public async Task Lock_kind_mismatch_fails_only_the_waiting_caller(string first, string last)
     {
-        await using var leadership = await _locks.Election("b").CampaignAsync("leader").WithPatience();
-        var early = first == "a" ? await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithPatience() : null;
+        await using var leadership = await _locks.Election("b").CampaignAsync("leader").WithTestTimeout();
+        var early = first == "a" ? await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout() : null;
         var waiting = _locks.AllOf(first, last).AcquireAsync(Wait).AsTask();
 
         if (early is not null)
-            (await early.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await early.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience())).Message.ShouldContain("election");
+        (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout())).Message.ShouldContain("election");
         await UntilFreeAsync(first == "a" ? "a" : "c");
     }
 
@@ -57,15 +57,15 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     [MemberData(nameof(Reads))]
     public async Task Wait_that_times_out_between_two_queues_returns_null(int read)
     {
-        await using var last = await _others.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var first = await _inManualTime.Mutex("a").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var last = await _others.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var first = await _inManualTime.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = _inManualTime.AllOf("b", "a").TryAcquireAsync(Wait).AsTask();
 
         _time.InterruptAtRead(read, () => _time.Advance(Wait));
-        await first.DisposeAsync().AsTask().WithPatience();
+        await first.DisposeAsync().AsTask().WithTestTimeout();
         await UntilInterruptedOrQueuedAsync("b");
 
-        (await waiting.WithPatience()).ShouldBeNull();
+        (await waiting.WithTestTimeout()).ShouldBeNull();
         await UntilFreeAsync("a");
     }
 
@@ -74,15 +74,15 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     public async Task Wait_that_is_canceled_between_two_queues_throws(int read)
     {
         using var cancellation = new CancellationTokenSource();
-        await using var last = await _others.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var first = await _inManualTime.Mutex("a").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var last = await _others.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var first = await _inManualTime.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = _inManualTime.AllOf("b", "a").TryAcquireAsync(Wait, cancellation.Token).AsTask();
 
         _time.InterruptAtRead(read, cancellation.Cancel);
-        await first.DisposeAsync().AsTask().WithPatience();
+        await first.DisposeAsync().AsTask().WithTestTimeout();
         await UntilInterruptedOrQueuedAsync("b");
 
-        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
         await UntilFreeAsync("a");
     }
 
@@ -93,7 +93,7 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     {
         var ended = new[] { 0, 0, 0 };
 
-        await Task.WhenAll(Enumerable.Range(0, 16).Select(worker => Task.Run(() => WorkAsync(worker)))).WithPatience();
+        await Task.WhenAll(Enumerable.Range(0, 16).Select(worker => Task.Run(() => WorkAsync(worker)))).WithTestTimeout();
 
         ended.ShouldAllBe(count => count > 0);
         await Server.UntilNothingIsLeftAsync();
@@ -109,12 +109,12 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
                     cancellation.CancelAfter(TimeSpan.FromMicroseconds(random.Next(6000)));
                 try
                 {
-                    var lease = await all.TryAcquireAsync(TimeSpan.FromMicroseconds(random.Next(1, 12_000)), cancellation.Token).WithPatience();
+                    var lease = await all.TryAcquireAsync(TimeSpan.FromMicroseconds(random.Next(1, 12_000)), cancellation.Token).WithTestTimeout();
                     Interlocked.Increment(ref ended[lease is null ? 0 : 1]);
                     if (lease is null)
                         continue;
                     await Task.Delay(random.Next(2));
-                    await lease.DisposeAsync().AsTask().WithPatience();
+                    await lease.DisposeAsync().AsTask().WithTestTimeout();
                 }
                 catch (OperationCanceledException)
                 {

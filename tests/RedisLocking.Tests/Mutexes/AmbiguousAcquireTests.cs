@@ -27,7 +27,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
 
         await using var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).AsTask().WaitAsync(TimeSpan.FromSeconds(30));
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         (await Server.CliAsync("GET", "locks:{order:42}")).Text.ShouldBe(lease.LeaseId);
         (await Server.CliAsync("GET", "locks:token")).Text.ShouldBe(lease.FencingToken.ToString());
         (await lease.ReleaseAsync()).ShouldBeTrue();
@@ -41,7 +41,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
         var cut = _proxy.CutAfterNextRequestContaining("{order:42}");
         var failure = await Should.ThrowAsync<LockUnavailableException>(
             async () => await _locks.Mutex("order:42").TryAcquireAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         failure.Message.ShouldContain("it is unknown whether it is free");
         (await Server.KeysAsync()).ShouldContain("locks:{order:42}");
 
@@ -92,7 +92,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
         var cut = _proxy.CutAfterNextRequestContaining("{order:42}");
 
         var failure = await Should.ThrowAsync<LockUnavailableException>(async () => await lease.ReleaseAsync());
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         await lease.DisposeAsync();
 
         failure.Message.ShouldContain("order:42");

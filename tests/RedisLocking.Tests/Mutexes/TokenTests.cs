@@ -73,7 +73,7 @@ public sealed class TokenTests
 
         foreach (var (index, waiter) in waiters.Index())
         {
-            await using var lease = await waiter.WithPatience();
+            await using var lease = await waiter.WithTestTimeout();
             lease.FencingToken.Value.ShouldBe(8_000_000_000_000_002 + index);
             (await server.CliAsync("GET", "locks:token")).Text.ShouldBe($"{lease.FencingToken.Value}");
         }

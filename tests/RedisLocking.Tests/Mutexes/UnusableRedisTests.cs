@@ -153,7 +153,7 @@ public sealed class UnusableRedisTests
         server.Pause();
         try
         {
-            (await Should.ThrowAsync<LockUnavailableException>(() => acquire.WithPatience())).Message.ShouldContain("NOREPLICAS");
+            (await Should.ThrowAsync<LockUnavailableException>(() => acquire.WithTestTimeout())).Message.ShouldContain("NOREPLICAS");
         }
         finally
         {

@@ -32,9 +32,9 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     {
         var cut = _peer.Network.CutAfterNextRequestContaining("{catalog}");
 
-        var lease = await CreateLock(_peer, kind).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await CreateLock(_peer, kind).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         await ShouldHoldAndReleaseAsync(lease);
     }
 
@@ -44,9 +44,9 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     {
         var cut = _peer.Network.CutAfterNextRequestContaining("{catalog}");
 
-        var lease = await CreateLock(_peer, kind).AcquireAsync(Long).WithPatience();
+        var lease = await CreateLock(_peer, kind).AcquireAsync(Long).WithTestTimeout();
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         await ShouldHoldAndReleaseAsync(lease);
     }
 
@@ -54,21 +54,21 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     [MemberData(nameof(Kinds))]
     public async Task Waiter_that_joined_the_queue_without_a_reply_acquires_the_lock_in_its_turn(string kind)
     {
-        var holder = await _others.Locks.Semaphore("catalog", 1).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _others.Locks.Semaphore("catalog", 1).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         if (kind != "permit")
         {
             await holder.DisposeAsync();
-            holder = await _others.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+            holder = await _others.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         }
 
         var cut = _peer.Network.CutAfterNextRequestContaining("{catalog}");
         var waiting = CreateLock(_peer, kind).AcquireAsync(Long).AsTask();
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         await Server.UntilQueuedAsync(Key);
 
         await holder.DisposeAsync();
 
-        await ShouldHoldAndReleaseAsync(await waiting.WithPatience());
+        await ShouldHoldAndReleaseAsync(await waiting.WithTestTimeout());
     }
 
     [Theory]
@@ -77,8 +77,8 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     {
         await _peer.Network.RefuseConnectionsAsync();
         var cut = _peer.Network.CutAfterNextRequestContaining("{catalog}");
-        await Should.ThrowAsync<LockUnavailableException>(() => CreateLock(_peer, kind).TryAcquireAsync().WithPatience());
-        await cut.WithPatience();
+        await Should.ThrowAsync<LockUnavailableException>(() => CreateLock(_peer, kind).TryAcquireAsync().WithTestTimeout());
+        await cut.WithTestTimeout();
         (await Server.HoldersAsync(Key)).Count.ShouldBe(1);
 
         _peer.Network.AcceptConnections();
@@ -98,7 +98,7 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
             await Eventually.BecomesTrueAsync(async () => (await Server.HoldersAsync(Key)).Count == 1, "the script has run");
 
             await cancellation.CancelAsync();
-            await Should.ThrowAsync<OperationCanceledException>(() => acquiring.WithPatience());
+            await Should.ThrowAsync<OperationCanceledException>(() => acquiring.WithTestTimeout());
             _peer.Network.PassReplies();
 
             await Server.UntilNothingIsLeftAsync();
@@ -109,12 +109,12 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     [MemberData(nameof(Kinds))]
     public async Task Permit_release_that_never_arrives_throws_and_frees_the_lock(string kind)
     {
-        var lease = await CreateLock(_peer, kind).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await CreateLock(_peer, kind).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detained = _peer.Network.DetainNextRequestContaining("{catalog}");
 
-        await Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().WithTestTimeout());
 
-        await detained.Caught.WithPatience();
+        await detained.Caught.WithTestTimeout();
         await Server.UntilNothingIsLeftAsync();
     }
 
@@ -129,7 +129,7 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     {
         lease.ThrowIfLost();
         (await Server.HoldersAsync(Key)).ShouldBe([lease.LeaseId]);
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }
 }

@@ -16,7 +16,7 @@ public sealed class DowngradeRaceTests
         await using var peer = await Peer.OpenAsync(server, time: time);
         for (var round = 0; round < Rounds; round++)
         {
-            var writer = await time.CreepUntilAsync(peer.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).AsTask()).WithPatience();
+            var writer = await time.AdvanceSlowlyUntilAsync(peer.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).AsTask()).WithTestTimeout();
             var lost = writer.Lost;
             peer.Network.HoldReplies();
             var downgrading = writer.DowngradeAsync().AsTask();
@@ -29,10 +29,10 @@ public sealed class DowngradeRaceTests
             peer.Network.PassReplies();
             peer.Network.AcceptConnections();
 
-            var reader = await time.CreepUntilAsync(downgrading).WithPatience();
+            var reader = await time.AdvanceSlowlyUntilAsync(downgrading).WithTestTimeout();
             reader.ThrowIfLost();
             lost.IsCancellationRequested.ShouldBeFalse();
-            (await time.CreepUntilAsync(reader.ReleaseAsync().AsTask()).WithPatience()).ShouldBeTrue();
+            (await time.AdvanceSlowlyUntilAsync(reader.ReleaseAsync().AsTask()).WithTestTimeout()).ShouldBeTrue();
         }
 
         await server.UntilNothingIsLeftAsync();

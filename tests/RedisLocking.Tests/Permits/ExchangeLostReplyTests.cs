@@ -17,9 +17,9 @@ public sealed class ExchangeLostReplyTests : LostReplyTestBase
         var reader = await ReadAsync();
         var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
 
-        var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithPatience();
+        var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         await ShouldBeSoleHolderAsync(writer);
     }
 
@@ -27,15 +27,15 @@ public sealed class ExchangeLostReplyTests : LostReplyTestBase
     public async Task Waiting_upgrade_succeeds_when_the_reply_to_joining_the_queue_is_lost()
     {
         var reader = await ReadAsync();
-        var other = await Others.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var other = await Others.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
         var upgrading = reader.UpgradeAsync(Long).AsTask();
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         await Server.UntilQueuedAsync(Key);
 
         await other.DisposeAsync();
 
-        await ShouldBeSoleHolderAsync(await upgrading.WithPatience());
+        await ShouldBeSoleHolderAsync(await upgrading.WithTestTimeout());
     }
 
     [Fact]
@@ -44,27 +44,27 @@ public sealed class ExchangeLostReplyTests : LostReplyTestBase
         var reader = await ReadAsync();
         await Peer.Network.RefuseConnectionsAsync();
         var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
-        await Should.ThrowAsync<LockUnavailableException>(() => reader.TryUpgradeAsync(TimeSpan.Zero).WithPatience());
-        await cut.WithPatience();
+        await Should.ThrowAsync<LockUnavailableException>(() => reader.TryUpgradeAsync(TimeSpan.Zero).WithTestTimeout());
+        await cut.WithTestTimeout();
         (await Server.HoldersAsync(Key)).ShouldNotBe([reader.LeaseId]);
 
         Peer.Network.AcceptConnections();
 
         await Server.UntilHeldAsAsync(Key, reader.LeaseId);
         reader.ThrowIfLost();
-        (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }
 
     [Fact]
     public async Task Lost_release_of_an_upgraded_writer_leaves_no_reader_behind()
     {
-        var writer = await (await ReadAsync()).UpgradeAsync(TimeSpan.Zero).WithPatience();
+        var writer = await (await ReadAsync()).UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
         var detained = Peer.Network.DetainNextRequestContaining("{catalog}");
 
-        await Should.ThrowAsync<LockUnavailableException>(() => writer.ReleaseAsync().WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => writer.ReleaseAsync().WithTestTimeout());
 
-        await detained.Caught.WithPatience();
+        await detained.Caught.WithTestTimeout();
         await Server.UntilNothingIsLeftAsync();
         await detained.DeliverAsync();
         (await Server.KeysAsync()).ShouldBe(["locks:token"]);
@@ -76,9 +76,9 @@ public sealed class ExchangeLostReplyTests : LostReplyTestBase
         var writer = await WriteAsync();
         var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
 
-        var reader = await writer.DowngradeAsync().WithPatience();
+        var reader = await writer.DowngradeAsync().WithTestTimeout();
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         await ShouldBeSoleHolderAsync(reader);
     }
 
@@ -89,10 +89,10 @@ public sealed class ExchangeLostReplyTests : LostReplyTestBase
         await Peer.Network.RefuseConnectionsAsync();
         var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
 
-        await Should.ThrowAsync<LockUnavailableException>(() => writer.DowngradeAsync().WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => writer.DowngradeAsync().WithTestTimeout());
 
         // The write lease must be lost, because other readers might already hold the lock.
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         writer.Lost.IsCancellationRequested.ShouldBeTrue();
         Should.Throw<LockLostException>(writer.ThrowIfLost);
         Peer.Network.AcceptConnections();
@@ -100,16 +100,16 @@ public sealed class ExchangeLostReplyTests : LostReplyTestBase
         await writer.DisposeAsync();
     }
 
-    private async Task<ILockLease> ReadAsync() => await Peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+    private async Task<ILockLease> ReadAsync() => await Peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-    private async Task<ILockLease> WriteAsync() => await Peer.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+    private async Task<ILockLease> WriteAsync() => await Peer.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
     private async Task ShouldBeSoleHolderAsync(ILockLease lease)
     {
         lease.ThrowIfLost();
         (await Server.HoldersAsync(Key)).ShouldBe([lease.LeaseId]);
         FencingToken.Parse((await Server.CliAsync("GET", "locks:token")).Text!).ShouldBeGreaterThanOrEqualTo(lease.FencingToken);
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }
 }

@@ -22,18 +22,18 @@ public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetim
     {
         await using var locks = Open();
         await using var others = Open();
-        var writer = await locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await (await BeginAsync(writer)).ExecuteAsync().WithPatience()).ShouldBeTrue();
+        var writer = await locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await (await BeginAsync(writer)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
         var transaction = await BeginAsync(writer);
         var waiting = others.ReadLock("catalog").AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
-        (await others.WriteLock("catalog").TryAcquireAsync(TimeSpan.FromMilliseconds(300)).WithPatience()).ShouldBeNull();
-        (await transaction.ExecuteAsync().WithPatience()).ShouldBeTrue();
+        (await others.WriteLock("catalog").TryAcquireAsync(TimeSpan.FromMilliseconds(300)).WithTestTimeout()).ShouldBeNull();
+        (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
         var late = await BeginAsync(writer);
         await writer.ReleaseAsync();
-        await using var reader = await waiting.WithPatience();
-        (await late.ExecuteAsync().WithPatience()).ShouldBeFalse();
+        await using var reader = await waiting.WithTestTimeout();
+        (await late.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
         await Should.ThrowAsync<LockLostException>(() => BeginAsync(writer));
     }
 
@@ -41,12 +41,12 @@ public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetim
     public async Task Reader_can_guard_a_transaction_only_after_it_upgrades()
     {
         await using var locks = Open();
-        await using var reader = await locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var reader = await locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         (await Should.ThrowAsync<ArgumentException>(() => BeginAsync(reader))).Message.ShouldContain("multiple callers can hold concurrently");
 
-        await using var writer = await ((IReadWriteLease)reader).TryUpgradeAsync(TimeSpan.Zero).WithPatience();
+        await using var writer = await ((IReadWriteLease)reader).TryUpgradeAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await (await BeginAsync(writer!)).ExecuteAsync().WithPatience()).ShouldBeTrue();
+        (await (await BeginAsync(writer!)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     private RedisLockProvider Open() => Providers.Open(redis.Server, options =>
@@ -58,7 +58,7 @@ public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetim
     private async Task<ITransaction> BeginAsync(ILockLease lease)
     {
         var transaction = _connection!.GetDatabase().CreateTransaction();
-        await lease.GuardAsync(transaction).WithPatience();
+        await lease.GuardAsync(transaction).WithTestTimeout();
         _ = transaction.StringSetAsync(Written, lease.FencingToken.Value);
         return transaction;
     }

@@ -17,11 +17,11 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
         var leaving = CreateLock(Here, kind).AcquireAsync(Long, cancellation.Token).AsTask();
         await Here.UntilJoinedAsync(kind: kind);
         Here.Network.HoldReplies();
-        (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         await cancellation.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithTestTimeout());
         await UseAsync(WaitAsync(Elsewhere, kind));
     }
 
@@ -55,7 +55,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
         await holder.DisposeAsync();
         await using var passed = await passing;
 
-        var forced = await Elsewhere.Locks.Administration.ForceReleaseAsync("smtp").WithPatience();
+        var forced = await Elsewhere.Locks.Administration.ForceReleaseAsync("smtp").WithTestTimeout();
 
         await passed.UntilLostAsync(TimeSpan.FromSeconds(30));
         passed.FencingToken.ShouldBeLessThan(forced!.FencingToken);
@@ -81,7 +81,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
 
         releasing.IsCompleted.ShouldBeFalse();
         Here.Network.PassReplies();
-        await Should.ThrowAsync<LockLostException>(() => changing.WithPatience());
+        await Should.ThrowAsync<LockLostException>(() => changing.WithTestTimeout());
         await using var next = await waiting;
         (await Server.HoldersAsync(Key)).ShouldBe([next.LeaseId]);
     }
@@ -93,9 +93,9 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
         var waiting = WaitAsync(Here, "semaphore", permits: 2);
         await Here.UntilJoinedAsync(kind: "semaphore");
 
-        await Task.WhenAll(holders.Select(holder => holder.DisposeAsync().AsTask())).WithPatience();
+        await Task.WhenAll(holders.Select(holder => holder.DisposeAsync().AsTask())).WithTestTimeout();
 
-        await using var second = await CreateLock(Here, "semaphore", permits: 2).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var second = await CreateLock(Here, "semaphore", permits: 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await UseAsync(waiting);
     }
 
@@ -113,7 +113,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
         foreach (var waiter in waiters)
             await Should.ThrowAsync<LockUnavailableException>(waiter);
         Here.Network.PassReplies();
-        await closing.WithPatience();
+        await closing.WithTestTimeout();
         (await Server.KeysAsync(Prefix)).ShouldBe([$"{Prefix}:token"]);
     }
 
@@ -125,7 +125,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
         var holders = 0;
         var greatest = 0L;
 
-        await Task.WhenAll(Enumerable.Range(0, 24).Select(worker => Task.Run(() => WorkAsync(worker)))).WithPatience();
+        await Task.WhenAll(Enumerable.Range(0, 24).Select(worker => Task.Run(() => WorkAsync(worker)))).WithTestTimeout();
 
         await UntilFreeAsync();
 

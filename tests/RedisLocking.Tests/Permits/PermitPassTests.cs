@@ -19,9 +19,9 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         await Server.UntilQueuedAsync(Key, entries: permits);
 
         foreach (var holder in holders)
-            (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        FencingToken[] tokens = [.. holders.Select(holder => holder.FencingToken), .. await Task.WhenAll(waiters).WithPatience()];
+        FencingToken[] tokens = [.. holders.Select(holder => holder.FencingToken), .. await Task.WhenAll(waiters).WithTestTimeout()];
         tokens.ShouldBe(tokens.Distinct().Order());
         (Here.Network.ScriptCalls - before).ShouldBeLessThan(60);
         Here.HandOffs("local", kind).ShouldBeGreaterThan(9_990);
@@ -44,7 +44,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         var detached = Elsewhere.Locks.Attach(await other.DetachAsync());
         var later = Enumerable.Range(0, 4).Select(_ => UseAsync(WaitAsync(Here, "semaphore", permits: 2))).ToArray();
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => Task.WhenAll(leaving).WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => Task.WhenAll(leaving).WithTestTimeout());
         await holder.DisposeAsync();
 
         (await Task.WhenAll(later)).ShouldAllBe(token => token > detached.FencingToken);
@@ -60,7 +60,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         var waiting = WaitAsync(Here, kind);
         await Here.UntilJoinedAsync(kind: kind);
 
-        (await passed.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await passed.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         var lease = await waiting;
         Here.HandOffs("local", kind).ShouldBe(1);
@@ -70,7 +70,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         Time.Advance(lease.Ttl!.Value / 2);
         await Eventually.BecomesTrueAsync(
             () => Here.Measured.Sum("redislocking.renewals", $"redislocking.lock.kind={kind} redislocking.result=renewed") == 1, "it was renewed");
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await UntilFreeAsync();
     }
 
@@ -100,10 +100,10 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
     [InlineData(1, 1)]
     public async Task Token_request_restarts_the_budget_unless_another_process_waits_or_changed_the_size(int? newSize, int passes)
     {
-        var other = await CreateLock(Elsewhere, "semaphore", permits: 2).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var other = await CreateLock(Elsewhere, "semaphore", permits: 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var holder = await WaitAsync(Here, "semaphore", permits: 2);
         if (newSize is { } size)
-            (await CreateLock(Elsewhere, "semaphore", size).TryAcquireAsync().WithPatience()).ShouldBeNull();
+            (await CreateLock(Elsewhere, "semaphore", size).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 
         // Each waiter arrives after the last token request, so it needs a new request.
         for (var round = 1; round <= 3 && Here.HandOffs("local", "semaphore") == round - 1; round++)
@@ -191,7 +191,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         var holders = await Task.WhenAll(WaitAsync(Here, "semaphore", permits: 2), WaitAsync(Here, "semaphore", permits: 2));
         var waiting = WaitAsync(Here, "semaphore", permits: 2);
         await Here.UntilJoinedAsync(kind: "semaphore");
-        (await CreateLock(Here, "semaphore", permits: 1).TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await CreateLock(Here, "semaphore", permits: 1).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         EndTurn();
 
         await holders[0].DisposeAsync();

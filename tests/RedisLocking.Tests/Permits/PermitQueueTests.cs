@@ -13,7 +13,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
     public async Task More_readers_than_queue_entries_acquire_together_before_the_writer_of_another_process()
     {
         // A lock that was acquired without waiting isn't passed within the process.
-        var holder = await CreateLock(Elsewhere, "write").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await CreateLock(Elsewhere, "write").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var reading = Enumerable.Range(0, 300).Select(index => WaitAsync(Here, "read", options: new LeaseOptions { Owner = $"{index / 7}" })).ToArray();
         await Server.UntilQueuedAsync(Key, entries: 64);
         var writing = WaitAsync(Elsewhere, "write");
@@ -63,7 +63,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
         var waiters = Enumerable.Range(0, 250).Select(_ => WaitAsync(Here, "semaphore", permits: 100)).ToArray();
         await Server.UntilQueuedAsync(Key, entries: 100);
 
-        await Task.WhenAll(holders.Select(holder => holder.DisposeAsync().AsTask())).WithPatience();
+        await Task.WhenAll(holders.Select(holder => holder.DisposeAsync().AsTask())).WithTestTimeout();
 
         await Task.WhenAll(waiters[..100]);
         waiters[100..].ShouldAllBe(waiter => !waiter.IsCompleted);
@@ -88,7 +88,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
     [InlineData("write")]
     public async Task Next_waiter_inherits_the_queue_entry_of_a_waiter_that_timed_out(string kind)
     {
-        var holder = await CreateLock(Elsewhere, kind).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await CreateLock(Elsewhere, kind).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var first = CreateLock(Here, kind).TryAcquireAsync(Short).AsTask();
         var second = WaitAsync(Here, kind);
         var third = CreateLock(Here, kind).TryAcquireAsync(Short).AsTask();
@@ -98,7 +98,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
 
         Time.Advance(2 * Short);
 
-        (await Task.WhenAll(first, third).WithPatience()).ShouldAllBe(lease => lease == null);
+        (await Task.WhenAll(first, third).WithTestTimeout()).ShouldAllBe(lease => lease == null);
         (await Server.QueueEntriesAsync(Key)).ShouldBe(entries);
         await holder.DisposeAsync();
         (await UseAsync(second)).ShouldBeLessThan(await UseAsync(other));
@@ -115,7 +115,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
 
         Here.Network.PassReplies();
 
-        var leases = await Task.WhenAll(waiters).WithPatience();
+        var leases = await Task.WhenAll(waiters).WithTestTimeout();
         leases[3..].ShouldAllBe(lease => lease == null);
         foreach (var lease in leases[..3])
             await lease.ShouldNotBeNull().DisposeAsync();
@@ -133,7 +133,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
         Time.Advance(TimeSpan.FromSeconds(21));
 
         foreach (var waiter in waiters)
-            await Should.ThrowAsync<LockUnavailableException>(() => waiter.WithPatience());
+            await Should.ThrowAsync<LockUnavailableException>(() => waiter.WithTestTimeout());
         Here.Network.PassRequests();
     }
 
@@ -150,7 +150,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
 
         await holder.DisposeAsync();
 
-        (await Task.WhenAll(waiters).WithPatience()).ShouldBeUnique();
+        (await Task.WhenAll(waiters).WithTestTimeout()).ShouldBeUnique();
         await UntilFreeAsync();
     }
 }

@@ -16,7 +16,7 @@ namespace RedisLocking.Tests.Permits;
 /// <summary>Calls the scripts in <c>Permits/</c> directly, using the lease IDs of simulated processes.</summary>
 internal sealed class PermitStore : IAsyncDisposable
 {
-    private static readonly TimeSpan Deadline = Patience.ForCall;
+    private static readonly TimeSpan Deadline = TestTimeouts.ServerCall;
 
     private readonly RedisConnection _connection;
     private readonly LockMetrics _metrics = new(null);
@@ -28,7 +28,7 @@ internal sealed class PermitStore : IAsyncDisposable
     {
         Server = server;
         Prefix = prefix ?? Providers.NewPrefix();
-        _connection = RedisConnection.To(server.ConnectionString, _clock, NullLogger.Instance);
+        _connection = RedisConnection.Create(server.ConnectionString, _clock, NullLogger.Instance);
         _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
         var keySpace = new KeySpace(Prefix);
         _store = new LockStore(PermitScripts.All, new ScriptRunner(_connection, keySpace, _clock), _host, Deadline);
@@ -101,7 +101,7 @@ internal sealed class PermitStore : IAsyncDisposable
     {
         var call = new SingleCall(Keys, id, terms);
         calls.Send(call);
-        return await call.Reply.WithPatience();
+        return await call.Reply.WithTestTimeout();
     }
 
     private sealed class SingleCall(LockKeys keys, string id, BatchedTerms terms) : BatchedCall

@@ -36,7 +36,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         await _b.CutOffAsync();
         await Server.UntilUnsubscribedAsync(_b);
 
-        var readers = await Task.WhenAll(waiting).WithPatience();
+        var readers = await Task.WhenAll(waiting).WithTestTimeout();
         readers.ShouldAllBe(lease => lease.FencingToken > reader.FencingToken);
         (await Server.QueueEntriesAsync(Key)).ShouldBeEmpty();
         foreach (var lease in readers)
@@ -57,7 +57,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         await reader.DisposeAsync();
         await _b.CutOffAsync();
 
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         ServedAfter(startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(10));
     }
 
@@ -65,7 +65,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     public async Task Paused_writer_misses_its_handoff_window_and_rejoins_the_queue_when_it_resumes()
     {
         await using var stopped = await WorkerProcess.StartAsync(Server);
-        var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await stopped.SendAsync("acquire catalog 300000 30000 write");
         await Server.UntilQueuedAsync(Key);
         var waiting = Enumerable.Range(0, 3).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask()).ToArray();
@@ -74,7 +74,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         stopped.Pause();
         var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
-        var readers = await Task.WhenAll(waiting).WithPatience();
+        var readers = await Task.WhenAll(waiting).WithTestTimeout();
         ServedAfter(startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(10));
 
         stopped.Resume();
@@ -82,7 +82,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         await Server.UntilQueuedAsync(Key);
         line.IsCompleted.ShouldBeFalse();
         foreach (var reader in readers)
-            (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await line).ShouldStartWith("granted ");
         FencingToken.Parse((await line)["granted ".Length..], null).ShouldBeGreaterThan(readers.Max(reader => reader.FencingToken));
     }
@@ -92,7 +92,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     [InlineData("write")]
     public async Task Handoff_in_flight_to_a_canceled_reader_or_writer_goes_to_the_next_waiter(string kind)
     {
-        var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var leaving = (kind == "read" ? _b.Locks.ReadLock("catalog") : _b.Locks.WriteLock("catalog")).AcquireAsync(Long, cancellation.Token).AsTask();
         await _b.UntilJoinedAsync(kind: kind);
@@ -103,13 +103,13 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         await Server.UntilPermitHeldByAsync(Key, _b);
 
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithTestTimeout());
 
-        var next = await waiting.WithPatience();
+        var next = await waiting.WithTestTimeout();
         _b.Network.PassReplies();
-        await (await _b.Locks.ReadLock("another").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+        await (await _b.Locks.ReadLock("another").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
         next.ThrowIfLost();
-        (await next.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await next.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }
 
@@ -119,7 +119,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         await using var operations = await Server.ConnectAsync();
         var readers = 0;
         var writers = 0;
-        var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         Peer[] peers = [_a, _c];
         var waiters = Task.WhenAll(Enumerable.Range(0, 48).Select(index => index % 4 == 0 ? WriteAsync(peers[index % 2]) : ReadOnceAsync(peers[index % 2])));
 
@@ -158,19 +158,19 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     [Fact]
     public async Task Closing_the_provider_fails_its_waiters_and_removes_their_queue_entries()
     {
-        await using var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = Enumerable.Range(0, 8).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask()).ToArray();
         await Server.UntilQueuedAsync(Key, entries: 8);
 
-        await _c.Locks.DisposeAsync().AsTask().WithPatience();
+        await _c.Locks.DisposeAsync().AsTask().WithTestTimeout();
 
         foreach (var reader in waiting)
-            await Should.ThrowAsync<LockUnavailableException>(() => reader.WithPatience());
+            await Should.ThrowAsync<LockUnavailableException>(() => reader.WithTestTimeout());
         (await Server.QueueEntriesAsync(Key)).ShouldBeEmpty();
         holder.ThrowIfLost();
     }
 
-    private static async Task<ILockLease> ReadAsync(Peer peer) => await peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+    private static async Task<ILockLease> ReadAsync(Peer peer) => await peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
     private TimeSpan ServedAfter(long since)
     {

@@ -34,7 +34,7 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
             await server.UntilQueuedAsync(Key, entries: 1 + Processes);
             writing.IsCompleted.ShouldBeFalse();
             await SendToAllAsync(workers, "release");
-            var writer = await writing.WithPatience();
+            var writer = await writing.WithTestTimeout();
 
             (await server.HoldersAsync(Key)).ShouldBe([writer.LeaseId]);
             first.SelectMany(tokens => tokens).ShouldAllBe(token => FencingToken.Parse(token, null) < writer.FencingToken);

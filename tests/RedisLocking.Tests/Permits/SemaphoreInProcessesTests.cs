@@ -55,12 +55,12 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
     private async Task AllPermitsAreBackAsync(Peer peer, long since)
     {
         var all = await Task.WhenAll(
-            Enumerable.Range(0, Permits).Select(_ => peer.Locks.Semaphore("smtp", Permits).AcquireAsync(TimeSpan.FromMinutes(5)).AsTask())).WithPatience();
+            Enumerable.Range(0, Permits).Select(_ => peer.Locks.Semaphore("smtp", Permits).AcquireAsync(TimeSpan.FromMinutes(5)).AsTask())).WithTestTimeout();
         var passed = TimeProvider.System.GetElapsedTime(since);
         output.WriteLine($"all permits were back after {passed.TotalMilliseconds:0} ms");
         passed.ShouldBeLessThan(Ttl + TimeSpan.FromSeconds(10));
         foreach (var lease in all)
-            (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     private static Task<LoopingWorker> StartAsync(RedisServer server, int seed) =>

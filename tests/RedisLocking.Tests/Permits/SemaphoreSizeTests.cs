@@ -17,12 +17,12 @@ public sealed class SemaphoreSizeTests(RedisServerFixture redis)
         // The newer of two providers is determined by the clock, with millisecond resolution.
         await Task.Delay(20, TestContext.Current.CancellationToken);
         await using var newer = Open(prefix, newerLog);
-        await using var held = await older.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var held = await older.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         for (var round = 0; round < 3; round++)
         {
-            await using var newerLease = await newer.Semaphore("smtp", 3).AcquireAsync(TimeSpan.Zero).WithPatience();
-            await using var olderLease = await older.Semaphore("smtp", 5).AcquireAsync(TimeSpan.FromMinutes(5)).WithPatience();
+            await using var newerLease = await newer.Semaphore("smtp", 3).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+            await using var olderLease = await older.Semaphore("smtp", 5).AcquireAsync(TimeSpan.FromMinutes(5)).WithTestTimeout();
         }
 
         olderLog.Count("smtp").ShouldBe(1);
@@ -30,6 +30,6 @@ public sealed class SemaphoreSizeTests(RedisServerFixture redis)
     }
 
     private RedisLockProvider Open(string prefix, ILoggerFactory log) =>
-        new(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = Patience.ForCall },
+        new(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = TestTimeouts.ServerCall },
             loggerFactory: log);
 }

@@ -51,7 +51,7 @@ public abstract class TwoPeersTestBase(RedisServerFixture redis) : IAsyncLifetim
 
     /// <summary>Requests the lock immediately and waits for it, up to the test timeout.</summary>
     private protected static Task<ILockLease> WaitAsync(Peer peer, string kind, int permits = 1, LeaseOptions? options = null) =>
-        CreateLock(peer, kind, permits, options).AcquireAsync(Long).AsTask().WithPatience();
+        CreateLock(peer, kind, permits, options).AcquireAsync(Long).AsTask().WithTestTimeout();
 
     private protected static async Task<FencingToken> UseAsync(Task<ILockLease> waiting)
     {

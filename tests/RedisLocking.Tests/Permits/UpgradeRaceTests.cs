@@ -32,7 +32,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         await Eventually.BecomesTrueAsync(async () => (await Server.HoldersAsync(Key)) is [var only] && only != reader.LeaseId, "the upgrade is granted");
 
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithTestTimeout());
         _b.Network.PassReplies();
 
         await ShouldStillHoldReadLockAsync(reader);
@@ -46,7 +46,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         var upgrading = await HandOffWithoutMessageAsync(reader, cancellation.Token);
 
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithTestTimeout());
 
         await Server.UntilHeldAsAsync(Key, reader.LeaseId);
         (await Server.LeftAsync(Key, reader.LeaseId))
@@ -65,7 +65,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         await Server.UntilHeldAsAsync(Key, reader.LeaseId);
         _b.Network.PassReplies();
 
-        (await upgrading.WithPatience()).ShouldBeNull();
+        (await upgrading.WithTestTimeout()).ShouldBeNull();
         await ShouldStillHoldReadLockAsync(reader);
     }
 
@@ -79,7 +79,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         _time.Advance(TimeSpan.FromSeconds(12));
         _b.Network.PassReplies();
 
-        await using var writer = await upgrading.WithPatience();
+        await using var writer = await upgrading.WithTestTimeout();
         writer.ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(reader.FencingToken);
         writer.ThrowIfLost();
         await Server.UntilHeldAsAsync(Key, writer.LeaseId);
@@ -96,13 +96,13 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         await Server.UntilNothingIsLeftAsync();
         _b.Network.PassReplies();
 
-        await Should.ThrowAsync<LockLostException>(() => upgrading.WithPatience());
-        (await released.WithPatience()).ShouldBeTrue();
+        await Should.ThrowAsync<LockLostException>(() => upgrading.WithTestTimeout());
+        (await released.WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
-        await using var next = await _a.Locks.WriteLock("catalog").AcquireAsync(Long).WithPatience();
+        await using var next = await _a.Locks.WriteLock("catalog").AcquireAsync(Long).WithTestTimeout();
     }
 
-    private static async Task<ILockLease> ReadAsync(Peer peer) => await peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+    private static async Task<ILockLease> ReadAsync(Peer peer) => await peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
     /// <summary>Hands off the lock to B's upgrade by releasing A's reader, while holding back the message to B.</summary>
     private async Task<Task<ILockLease?>> HandOffWithoutMessageAsync(ILockLease reader, CancellationToken cancellation, TimeSpan? wait = null)
@@ -126,9 +126,9 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
 
         reader.ThrowIfLost();
         (await Server.HoldersAsync(Key)).ShouldBe([reader.LeaseId]);
-        (await _a.Locks.WriteLock("catalog").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await _a.Locks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await (await ReadAsync(_a)).DisposeAsync();
-        (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }
 }

@@ -25,7 +25,7 @@ public sealed class LateVoteTests
             await server.CliAsync("CONFIG", "SET", "slowlog-log-slower-than", "0");
         }
 
-        (await five.Open(options => options.OperationDeadline = TimeSpan.FromMinutes(1)).Mutex("job").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await five.Open(options => options.OperationDeadline = TimeSpan.FromMinutes(1)).Mutex("job").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 
         var logs = await Task.WhenAll(five.Servers.Select(server => server.CliAsync("SLOWLOG", "GET", "128")));
         var ids = logs.SelectMany(log => log.Items).Select(entry => entry.Items[3].Texts.ToArray())
@@ -43,7 +43,7 @@ public sealed class LateVoteTests
         var keys = new KeySpace("locks");
         using var metrics = new LockMetrics(factory: null);
         using var host = new LeaseHost(clock, metrics, NullLogger.Instance);
-        await using var connection = RedisConnection.To(redis.ConnectionString, clock, NullLogger.Instance);
+        await using var connection = RedisConnection.Create(redis.ConnectionString, clock, NullLogger.Instance);
         var server = new QuorumServer("one", connection, keys, host, TimeSpan.FromMinutes(1));
         await ReleaseAnotherAsync();
         var call = new AwaitableCall(keys.ForLock("job"), id, new BatchedTerms(60_000, Tokens: 1));
@@ -62,7 +62,7 @@ public sealed class LateVoteTests
         {
             var release = new AwaitableCall(keys.ForLock("another"), id);
             server.Releases.Send(release);
-            return release.Reply.WithPatience();
+            return release.Reply.WithTestTimeout();
         }
     }
 }

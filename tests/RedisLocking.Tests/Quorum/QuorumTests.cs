@@ -18,12 +18,12 @@ public sealed class QuorumTests
         for (var round = 0; round < 20; round++)
         {
             var (holder, other) = round % 2 == 0 ? (first, second) : (second, first);
-            var lease = await holder.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+            var lease = await holder.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-            (await other.Mutex("order:42").TryAcquireAsync(TimeSpan.Zero).WithPatience()).ShouldBeNull();
+            (await other.Mutex("order:42").TryAcquireAsync(TimeSpan.Zero).WithTestTimeout()).ShouldBeNull();
             lease.FencingToken.ShouldBeGreaterThan(last);
             last = lease.FencingToken;
-            (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         }
     }
 
@@ -31,13 +31,13 @@ public sealed class QuorumTests
     public async Task Quorum_waiter_in_another_process_acquires_the_mutex_after_a_release()
     {
         await using var servers = await FiveServers.StartAsync();
-        var lease = await servers.Open().Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await servers.Open().Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = servers.Open().Mutex("order:42").AcquireAsync(Long).AsTask();
         await Eventually.BecomesTrueAsync(() => IsWaitedForAsync(servers, "locks:{order:42}:queue"), "it waits");
 
-        await lease.ReleaseAsync().WithPatience();
+        await lease.ReleaseAsync().WithTestTimeout();
 
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
@@ -50,19 +50,19 @@ public sealed class QuorumTests
         var waiter = Open(2);
         await staging.InitializeAsync();
         await production.InitializeAsync();
-        var staged = await staging.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var real = await production.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var staged = await staging.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var real = await production.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waitingThere = Open(1).Mutex("order:42").AcquireAsync(Long).AsTask();
         var waiting = waiter.Mutex("order:42").AcquireAsync(Long).AsTask();
         await Task.Delay(TimeSpan.FromSeconds(1));
 
-        await staged.ReleaseAsync().WithPatience();
-        await (await waitingThere.WithPatience()).DisposeAsync();
+        await staged.ReleaseAsync().WithTestTimeout();
+        await (await waitingThere.WithTestTimeout()).DisposeAsync();
         waiting.IsCompleted.ShouldBeFalse();
         real.ThrowIfLost();
 
-        await real.ReleaseAsync().WithPatience();
-        await using var next = await waiting.WithPatience();
+        await real.ReleaseAsync().WithTestTimeout();
+        await using var next = await waiting.WithTestTimeout();
 
         RedisQuorumLockProvider Open(int database) =>
             servers.Open(options => options.Quorum = [.. options.Quorum.Select(server => $"{server},defaultDatabase={database}")]);
@@ -74,11 +74,11 @@ public sealed class QuorumTests
         await using var servers = await FiveServers.StartAsync();
         var processes = Enumerable.Range(0, 5).Select(_ => servers.Open()).ToArray();
         foreach (var process in processes)
-            await (await process.Mutex("warm-up").AcquireAsync(Long).WithPatience()).DisposeAsync();
+            await (await process.Mutex("warm-up").AcquireAsync(Long).WithTestTimeout()).DisposeAsync();
 
         for (var round = 0; round < 20; round++)
         {
-            var leases = await Task.WhenAll(processes.Select(process => process.Mutex($"user:{round}").TryAcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
+            var leases = await Task.WhenAll(processes.Select(process => process.Mutex($"user:{round}").TryAcquireAsync(TimeSpan.Zero).AsTask())).WithTestTimeout();
 
             var winner = leases.OfType<ILockLease>().ShouldHaveSingleItem();
             await winner.DisposeAsync();
@@ -94,13 +94,13 @@ public sealed class QuorumTests
         await servers.Servers[0].KillAsync();
         await servers.Servers[3].KillAsync();
 
-        var lease = await first.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromSeconds(5) }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await first.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromSeconds(5) }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = second.Mutex("order:42").AcquireAsync(Long).AsTask();
         await Task.Delay(TimeSpan.FromSeconds(7));
         lease.ThrowIfLost();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
@@ -110,12 +110,12 @@ public sealed class QuorumTests
         await using var servers = await FiveServers.StartAsync();
         var locks = servers.Open(options => options.OperationDeadline = TimeSpan.FromSeconds(8));
         var ttl = TimeSpan.FromSeconds(3);
-        var lease = await locks.Mutex("order:42", new LeaseOptions { Ttl = ttl }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await locks.Mutex("order:42", new LeaseOptions { Ttl = ttl }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         foreach (var server in servers.Servers[..3])
             await server.KillAsync();
 
-        await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).AsTask()).WithPatience();
-        await lease.Lost.CancelledAsync();
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).AsTask()).WithTestTimeout();
+        await lease.Lost.WaitForCancellationAsync();
     }
 
     [Fact]
@@ -123,16 +123,16 @@ public sealed class QuorumTests
     {
         await using var servers = await FiveServers.StartAsync();
         var locks = servers.Open(options => (options.RestartHoldOff, options.Ttl) = (TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(5)));
-        await using var before = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var before = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await servers.Servers[1].KillAsync();
         await servers.Servers[1].RestartAsync();
 
-        var lease = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         (await servers.Servers[1].KeysAsync()).ShouldNotContain("locks:{order:43}");
         await lease.DisposeAsync();
 
         await Eventually.BecomesTrueAsync(async () => (await servers.Servers[1].KeysAsync()).Contains("locks:token:member"), "it is a member again");
-        await using var after = await locks.Mutex("order:44").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var after = await locks.Mutex("order:44").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         after.FencingToken.ShouldBeGreaterThan(before.FencingToken);
     }
 

@@ -24,7 +24,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         _network = TcpProxy.Start(_servers.Primary.Port);
         _connection = await ConnectionMultiplexer.ConnectAsync(_servers.Primary.ConnectionString);
         _locks = Open(_network.Endpoint);
-        await using (await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithPatience())
+        await using (await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
         {
         }
     }
@@ -47,7 +47,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
 
         await cancellation.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => cancelled.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => cancelled.WithTestTimeout());
         _network.PassReplies();
         await _servers.UntilNoLockIsLeftAsync();
     }
@@ -60,11 +60,11 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         var next = _locks.Mutex("order:42").AcquireAsync(Long).AsTask();
 
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => cancelled.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => cancelled.WithTestTimeout());
         next.IsCompleted.ShouldBeFalse();
         _network.PassReplies();
 
-        (await (await next.WithPatience()).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await (await next.WithTestTimeout()).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
 
         _network.PassReplies();
 
-        (await (await waiting.WithPatience()).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await (await waiting.WithTestTimeout()).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -88,23 +88,23 @@ public sealed class AcknowledgingTests : IAsyncLifetime
 
         _network.PassReplies();
 
-        (await second.WithPatience()).ShouldBeNull();
-        (await (await first.WithPatience()).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await second.WithTestTimeout()).ShouldBeNull();
+        (await (await first.WithTestTimeout()).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
     public async Task TryAcquire_during_acknowledgment_throws_when_the_acknowledgment_fails()
     {
         await using var locks = Open(_network.Endpoint, replicaTimeout: TimeSpan.FromSeconds(1));
-        await (await locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+        await (await locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
         _servers.Replicas[0].Pause();
         var first = await StartUnacknowledgedAcquireAsync(Long, locks: locks);
         var second = locks.Mutex("order:42").TryAcquireAsync().AsTask();
 
         _network.PassReplies();
 
-        await Should.ThrowAsync<LockUnavailableException>(() => first.WithPatience());
-        await Should.ThrowAsync<LockUnavailableException>(() => second.WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => first.WithTestTimeout());
+        await Should.ThrowAsync<LockUnavailableException>(() => second.WithTestTimeout());
         await _servers.UntilNoLockIsLeftAsync();
     }
 
@@ -115,9 +115,9 @@ public sealed class AcknowledgingTests : IAsyncLifetime
 
         var closing = _locks.DisposeAsync().AsTask();
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience())).Message.ShouldContain("the provider was closed");
+        (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout())).Message.ShouldContain("the provider was closed");
         _network.PassReplies();
-        await closing.WithPatience();
+        await closing.WithTestTimeout();
         (await _servers.Primary.KeysAsync()).ShouldNotContain(Key);
     }
 
@@ -129,7 +129,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
 
         _network.PassReplies();
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience())).Message.ShouldContain("longer than the TTL");
+        (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout())).Message.ShouldContain("longer than the TTL");
     }
 
     [Fact]
@@ -141,7 +141,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
 
         _network.PassReplies();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease!.FencingToken.Value.ShouldBeGreaterThan(first);
     }
 
@@ -150,9 +150,9 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     {
         var cut = _network.CutAfterNextRequestContaining("WAIT");
 
-        await using var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         foreach (var replica in _servers.Replicas)
             (await replica.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId);
     }
@@ -161,10 +161,10 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     public async Task Acquire_fails_and_the_lock_is_swept_when_the_acknowledgment_gets_no_reply()
     {
         await using var locks = Open(_network.Endpoint, TimeSpan.FromSeconds(1));
-        await (await locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+        await (await locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
         _network.HoldReplies();
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("order:42").TryAcquireAsync().WithPatience()))
+        (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()))
             .Message.ShouldContain("it is unknown whether replicas have acknowledged it");
 
         await _servers.UntilNoLockIsLeftAsync();
@@ -176,7 +176,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         await using var another = await RedisServer.StartAsync();
         await using var locks = Open(another.ConnectionString, replicaTimeout: TimeSpan.FromMilliseconds(50));
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("order:42").TryAcquireAsync().WithPatience()))
+        (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()))
             .Message.ShouldContain("does not have the lease");
 
         await _servers.UntilNoLockIsLeftAsync();
@@ -187,7 +187,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     {
         await _servers.Primary.CliAsync("ACL", "SETUSER", "default", "-wait");
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => _locks.Mutex("order:42").TryAcquireAsync().WithPatience()))
+        (await Should.ThrowAsync<LockUnavailableException>(() => _locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()))
             .Message.ShouldContain("the Redis user lacks a permission");
 
         await _servers.UntilNoLockIsLeftAsync();
@@ -209,6 +209,6 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         ConnectionString = acknowledging,
         ReplicaAcks = 2,
         ReplicaTimeout = replicaTimeout ?? TimeSpan.FromSeconds(3),
-        OperationDeadline = deadline ?? Patience.ForCall,
+        OperationDeadline = deadline ?? TestTimeouts.ServerCall,
     });
 }

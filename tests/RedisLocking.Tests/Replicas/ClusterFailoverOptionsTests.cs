@@ -19,7 +19,7 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
         await using var locks = OpenWithReplicaAcks(TimeSpan.FromSeconds(5));
 
         var leases = await Task.WhenAll(
-            Enumerable.Range(0, 60).Select(number => OutsideOfTheFlow.RunAsync(() => locks.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())));
+            Enumerable.Range(0, 60).Select(number => SeparateAsyncFlow.RunAsync(() => locks.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())));
 
         foreach (var lease in leases)
             (await ValueOnReplicaAsync(lease.Name.Value)).ShouldBe(lease.LeaseId);
@@ -32,7 +32,7 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
         await using var patient = OpenWithReplicaAcks(TimeSpan.FromSeconds(5));
         await AcquireAndReleaseAsync(patient, Names);
         await Eventually.BecomesTrueAsync(() => IsGrantedAsync(impatient, Names[0]), "the clients are connected");
-        var replica = await Cluster.ReplicaOfAsync(await PrimaryOfAsync(Names[0]));
+        var replica = await Cluster.GetReplicaAsync(await PrimaryOfAsync(Names[0]));
         replica.Pause();
         try
         {
@@ -56,11 +56,11 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
 
         await SwitchOverAsync(await PrimaryOfAsync(Names[0]));
         var from = await PrimaryOfAsync(Moved);
-        await Cluster.MigrateSlotAsync(await Cluster.SlotOfAsync(Moved), await PrimaryOfAsync(from == await PrimaryOfAsync(Names[1]) ? Names[2] : Names[1]));
+        await Cluster.MigrateSlotAsync(await Cluster.GetSlotAsync(Moved), await PrimaryOfAsync(from == await PrimaryOfAsync(Names[1]) ? Names[2] : Names[1]));
 
         foreach (var name in (string[])[Names[0], Moved])
         {
-            await using var lease = await locks.Mutex(name).AcquireAsync(TimeSpan.FromSeconds(30)).WithPatience();
+            await using var lease = await locks.Mutex(name).AcquireAsync(TimeSpan.FromSeconds(30)).WithTestTimeout();
             (await ValueOnReplicaAsync(name)).ShouldBe(lease.LeaseId);
         }
     }
@@ -85,7 +85,7 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
         await AcquireAndReleaseAsync(locks, mark.Split('{', '}')[1]);
     }
 
-    private async Task<RedisServer> PrimaryOfAsync(string name) => await Cluster.PrimaryOfAsync(await Cluster.SlotOfAsync(name));
+    private async Task<RedisServer> PrimaryOfAsync(string name) => await Cluster.GetPrimaryAsync(await Cluster.GetSlotAsync(name));
 
     private async Task<RedisServer> SwitchOverAsync(RedisServer primary)
     {
@@ -97,7 +97,7 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
 
     private async Task<string?> ValueOnReplicaAsync(string name)
     {
-        await using var replica = await (await Cluster.ReplicaOfAsync(await PrimaryOfAsync(name))).ConnectAsync();
+        await using var replica = await (await Cluster.GetReplicaAsync(await PrimaryOfAsync(name))).ConnectAsync();
         await replica.SendAsync("READONLY");
         return (await replica.SendAsync("GET", $"{_prefix}:{{{name}}}")).Text;
     }
@@ -105,7 +105,7 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
     private static async Task AcquireAndReleaseAsync(RedisLockProvider locks, params string[] names)
     {
         foreach (var name in names)
-            await (await locks.Mutex(name).AcquireAsync(TimeSpan.FromSeconds(30)).WithPatience()).DisposeAsync();
+            await (await locks.Mutex(name).AcquireAsync(TimeSpan.FromSeconds(30)).WithTestTimeout()).DisposeAsync();
     }
 
     private static Task<bool> IsGrantedAsync(RedisLockProvider locks, string name) =>
@@ -116,7 +116,7 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
     private RedisLockProvider Open(Action<RedisLockOptions> configure)
     {
         // A managed service provides one address, so the client must discover a promoted node automatically.
-        var options = new RedisLockOptions { ConnectionString = Cluster.Nodes[0].Endpoint, KeyPrefix = _prefix, OperationDeadline = Patience.ForCall };
+        var options = new RedisLockOptions { ConnectionString = Cluster.Nodes[0].Endpoint, KeyPrefix = _prefix, OperationDeadline = TestTimeouts.ServerCall };
         configure(options);
         return new RedisLockProvider(options);
     }

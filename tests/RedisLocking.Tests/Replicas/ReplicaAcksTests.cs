@@ -30,7 +30,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     {
         for (var round = 0; round < 50; round++)
         {
-            await using var lease = await _locks.Mutex($"order:{round}").AcquireAsync(TimeSpan.Zero).WithPatience();
+            await using var lease = await _locks.Mutex($"order:{round}").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
             foreach (var replica in _servers.Replicas)
                 (await replica.CliAsync("GET", $"locks:{{order:{round}}}")).Text.ShouldBe(lease.LeaseId);
@@ -54,7 +54,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
 
         _servers.Replicas[1].Resume();
 
-        (await call.WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await call.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
         (await _servers.Replicas[1].CliAsync("HGET", "locks:{report}:job", "completed")).Text.ShouldBe("7");
     }
 
@@ -70,14 +70,14 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
             (_locks.AllOf("d", "e", "f"), another.AllOf("d", "e", "f")),
         ])
         {
-            var first = await here.AcquireAsync(TimeSpan.Zero).WithPatience();
-            (await there.TryAcquireAsync().WithPatience()).ShouldBeNull();
+            var first = await here.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+            (await there.TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
             var waiting = there.AcquireAsync(Long).AsTask();
-            (await first.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await first.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-            var second = await waiting.WithPatience();
+            var second = await waiting.WithTestTimeout();
             second.FencingToken.ShouldBeGreaterThan(first.FencingToken);
-            (await second.ReleaseAsync().WithPatience()).ShouldBeTrue();
+            (await second.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         }
 
         await _servers.UntilNoLockIsLeftAsync();
@@ -91,14 +91,14 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
 
         foreach (var distributedLock in (IDistributedLock[])[locks.Mutex("a"), locks.WriteLock("b"), locks.Semaphore("c", 3), locks.AllOf("d", "e")])
         {
-            var failure = await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithPatience());
+            var failure = await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithTestTimeout());
             failure.Message.ShouldContain("was granted, but released again, because only 1 of 2 replicas acknowledged it within 500 ms");
             await _servers.UntilNoLockIsLeftAsync();
         }
 
         _servers.Replicas[1].Resume();
         await _servers.UntilReplicasFollowAsync();
-        await using var lease = await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     {
         await using var holding = Providers.Open(_servers.Primary);
         await using var next = Providers.Open(_servers.Primary);
-        var holder = await holding.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await holding.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await using var shortTimeout = OpenWithReplicaTimeout(milliseconds: 50); // Fail quickly, because the handoff window is short.
         var waiting = shortTimeout.Mutex("order:42").AcquireAsync(Long).AsTask();
         await _servers.Primary.UntilQueuedAsync("locks:{order:42}", 1);
@@ -114,10 +114,10 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
         await _servers.Primary.UntilQueuedAsync("locks:{order:42}", 2);
         _servers.Replicas[0].Pause();
 
-        await holder.ReleaseAsync().WithPatience();
+        await holder.ReleaseAsync().WithTestTimeout();
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience())).Message.ShouldContain("of 2 replicas");
-        await (await behind.WithPatience()).DisposeAsync();
+        (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout())).Message.ShouldContain("of 2 replicas");
+        await (await behind.WithTestTimeout()).DisposeAsync();
         await _servers.UntilNoLockIsLeftAsync();
     }
 
@@ -125,19 +125,19 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     public async Task Unacknowledged_upgrade_keeps_the_read_lease()
     {
         await using var locks = _servers.Open(replicaAcks: 2, options => options.ReplicaTimeout = TimeSpan.FromSeconds(1));
-        var reader = (IReadWriteLease)await locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var reader = (IReadWriteLease)await locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         _servers.Replicas[0].Pause();
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => reader.TryUpgradeAsync(TimeSpan.Zero).WithPatience()))
+        (await Should.ThrowAsync<LockUnavailableException>(() => reader.TryUpgradeAsync(TimeSpan.Zero).WithTestTimeout()))
             .Message.ShouldContain("1 of 2 replicas");
 
         reader.ThrowIfLost();
         await using var other = Providers.Open(_servers.Primary);
-        await using (await other.ReadLock("catalog").AcquireAsync(Long).WithPatience())
+        await using (await other.ReadLock("catalog").AcquireAsync(Long).WithTestTimeout())
         {
         }
 
-        (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await _servers.UntilNoLockIsLeftAsync();
     }
 
@@ -146,10 +146,10 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     {
         await using var locks = _servers.Open(
             replicaAcks: 2, options => (options.ReplicaTimeout, options.OperationDeadline) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3)));
-        var lease = await locks.Mutex("order:42").AcquireAsync(Long).WithPatience();
+        var lease = await locks.Mutex("order:42").AcquireAsync(Long).WithTestTimeout();
         _servers.Replicas[0].Pause();
 
-        await Should.ThrowAsync<LockUnavailableException>(() => lease.DetachAsync(Long).WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => lease.DetachAsync(Long).WithTestTimeout());
 
         await _servers.UntilNoLockIsLeftAsync();
     }
@@ -158,7 +158,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     public async Task Concurrent_acquisitions_share_WAIT_commands()
     {
         const int workers = 64, each = 20;
-        await using (await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithPatience())
+        await using (await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
         {
         }
 
@@ -166,7 +166,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
         {
             for (var turn = 0; turn < each; turn++)
                 await (await _locks.Mutex($"order:{worker}").AcquireAsync(TimeSpan.Zero)).DisposeAsync();
-        })).WithPatience();
+        })).WithTestTimeout();
 
         (await _servers.CallsAsync("wait")).ShouldBeInRange(1, workers * each / 4);
     }
@@ -175,13 +175,13 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     public async Task Lock_that_is_passed_within_the_process_is_acknowledged_only_once()
     {
         const int waiters = 100;
-        var holder = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var before = await _servers.CallsAsync("wait");
         var waiting = Enumerable.Range(0, waiters).Select(async _ => await (await _locks.Mutex("order:42").AcquireAsync(Long)).DisposeAsync()).ToArray();
 
         await holder.DisposeAsync();
 
-        await Task.WhenAll(waiting).WithPatience();
+        await Task.WhenAll(waiting).WithTestTimeout();
         (await _servers.CallsAsync("wait")).ShouldBe(before);
     }
 
@@ -191,7 +191,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
         await using var locks = Providers.Open(_servers.Primary);
         var before = await _servers.CallsAsync("wait");
 
-        await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
+        await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
 
         (await _servers.CallsAsync("wait")).ShouldBe(before);
         (await _servers.Primary.KeysAsync()).ShouldBe(["locks:token"]);

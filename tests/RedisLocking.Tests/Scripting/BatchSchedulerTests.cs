@@ -53,8 +53,8 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     [Fact]
     public async Task Calls_of_different_kinds_are_dispatched_together()
     {
-        var first = await _peer.Locks.Mutex("first").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var second = await _peer.Locks.Mutex("second").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var first = await _peer.Locks.Mutex("first").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var second = await _peer.Locks.Mutex("second").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         HoldReplies();
         Acquire(4);
 
@@ -66,13 +66,13 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
         Sizes("release").ShouldBe([2]);
         Sizes("acquire").ShouldBe([1, 1, 1, 1, 1, 1], "a mutex and a read lock use different scripts but are dispatched together");
         await UntilGrantedAsync();
-        (await Task.WhenAll(releases).WithPatience()).ShouldAllBe(ours => ours);
+        (await Task.WhenAll(releases).WithTestTimeout()).ShouldAllBe(ours => ours);
     }
 
     [Fact]
     public async Task Release_is_sent_before_the_acquires_in_the_same_dispatch()
     {
-        var held = await _peer.Locks.Mutex("held").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var held = await _peer.Locks.Mutex("held").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         HoldReplies();
         Acquire(4 + 1);
 
@@ -81,7 +81,7 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
 
         _peer.Measured.TagsInOrder("redislocking.call.locks")[^2..].ShouldBe(["redislocking.operation=release", "redislocking.operation=acquire"]);
         await UntilGrantedAsync();
-        (await release.WithPatience()).ShouldBeTrue();
+        (await release.WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -141,9 +141,9 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     private async Task UntilGrantedAsync()
     {
         _peer.Network.PassReplies();
-        var leases = await Task.WhenAll(_acquires).WithPatience();
+        var leases = await Task.WhenAll(_acquires).WithTestTimeout();
         leases.ShouldAllBe(lease => lease != null);
-        await Task.WhenAll(leases.Select(lease => lease!.ReleaseAsync().AsTask())).WithPatience();
+        await Task.WhenAll(leases.Select(lease => lease!.ReleaseAsync().AsTask())).WithTestTimeout();
     }
 
     /// <summary>Returns the number of locks in each call that was sent since replies were held back, in order.</summary>

@@ -27,7 +27,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     public async Task Concurrent_acquires_and_releases_are_batched()
     {
         var before = _peer.Network.ScriptCalls;
-        var leases = await Task.WhenAll(await StartBatchedAcquiresAsync()).WithPatience();
+        var leases = await Task.WhenAll(await StartBatchedAcquiresAsync()).WithTestTimeout();
         leases.ShouldAllBe(lease => lease != null);
         leases.Select(lease => lease!.FencingToken).ShouldBeUnique();
         leases.Select(lease => lease!.LeaseId).ShouldBeUnique();
@@ -37,7 +37,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         var releases = leases.Select(lease => lease!.ReleaseAsync().AsTask()).ToArray();
         _peer.Network.PassReplies();
 
-        (await Task.WhenAll(releases).WithPatience()).ShouldAllBe(ours => ours);
+        (await Task.WhenAll(releases).WithTestTimeout()).ShouldAllBe(ours => ours);
         LargestCall("release").ShouldBe(64);
         (_peer.Network.ScriptCalls - before).ShouldBeLessThan(Count / 2);
         (await Server.KeysAsync()).ShouldBe(["locks:token"]);
@@ -53,12 +53,12 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
 
         foreach (var (index, reason) in new[] { (BatchedIndex, "holds what this version did not write"), (70, "no lease id") })
         {
-            var failure = await Should.ThrowAsync<LockUnavailableException>(() => acquires[index].WithPatience());
+            var failure = await Should.ThrowAsync<LockUnavailableException>(() => acquires[index].WithTestTimeout());
             failure.Name.Value.ShouldBe($"n{index}");
             failure.Message.ShouldContain(reason);
         }
 
-        var leases = await Task.WhenAll(acquires.Where((_, index) => index is not (BatchedIndex or 70))).WithPatience();
+        var leases = await Task.WhenAll(acquires.Where((_, index) => index is not (BatchedIndex or 70))).WithTestTimeout();
         leases.ShouldAllBe(lease => lease != null);
         await ReleaseAsync(leases);
         (await Server.KeysAsync()).ShouldBe(["locks:token", BatchedKey, "locks:{n70}"]);
@@ -69,7 +69,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     {
         await Server.CliAsync("SET", BatchedKey, "v1/other/1/zzz/1", "PX", "60000");
 
-        var leases = await Task.WhenAll(await StartBatchedAcquiresAsync()).WithPatience();
+        var leases = await Task.WhenAll(await StartBatchedAcquiresAsync()).WithTestTimeout();
 
         leases.Select((lease, index) => (Granted: lease != null, index)).ShouldAllBe(result => result.Granted == (result.index != BatchedIndex));
         await ReleaseAsync(leases);
@@ -85,8 +85,8 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
             await cancellation.CancelAsync();
         });
 
-        await Should.ThrowAsync<OperationCanceledException>(() => acquires[BatchedIndex].WithPatience());
-        var leases = await Task.WhenAll(acquires.Where((_, index) => index != BatchedIndex)).WithPatience();
+        await Should.ThrowAsync<OperationCanceledException>(() => acquires[BatchedIndex].WithTestTimeout());
+        var leases = await Task.WhenAll(acquires.Where((_, index) => index != BatchedIndex)).WithTestTimeout();
         leases.ShouldAllBe(lease => lease != null);
         await Eventually.BecomesTrueAsync(async () => !(await Server.KeysAsync()).Contains(BatchedKey), "the canceled acquire was released");
         await Eventually.BecomesTrueAsync(() => _peer.Locks.SweepCount == 0, "nothing is swept");
@@ -98,7 +98,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     [Fact]
     public async Task Batched_releases_succeed_when_the_queue_key_of_one_lock_has_the_wrong_type()
     {
-        var leases = await Task.WhenAll(await StartBatchedAcquiresAsync()).WithPatience();
+        var leases = await Task.WhenAll(await StartBatchedAcquiresAsync()).WithTestTimeout();
         await Server.CliAsync("APPEND", BatchedKey, "+");
         await Server.CliAsync("SET", BatchedKey + ":queue", "somebody's text");
 
@@ -106,7 +106,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         var releases = leases.Select(lease => lease!.ReleaseAsync().AsTask()).ToArray();
         _peer.Network.PassReplies();
 
-        (await Task.WhenAll(releases).WithPatience()).ShouldAllBe(ours => ours);
+        (await Task.WhenAll(releases).WithTestTimeout()).ShouldAllBe(ours => ours);
         (await Server.KeysAsync()).ShouldBe(["locks:token", BatchedKey + ":queue"]);
     }
 
@@ -116,7 +116,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         await using var renewing = await Peer.OpenAsync(Server, "short", options => options.Ttl = TimeSpan.FromSeconds(3));
         var leases = new List<ILockLease>();
         for (var index = 0; index < Count; index++)
-            leases.Add(await renewing.Locks.Mutex($"n{index}").AcquireAsync(TimeSpan.Zero).WithPatience());
+            leases.Add(await renewing.Locks.Mutex($"n{index}").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
 
         await Server.CliAsync("DEL", "short:{n20}");
         await leases[20].UntilLostAsync(TimeSpan.FromSeconds(30));
@@ -151,7 +151,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     }
 
     private static Task ReleaseAsync(IEnumerable<ILockLease?> leases) =>
-        Task.WhenAll(leases.OfType<ILockLease>().Select(lease => lease.DisposeAsync().AsTask())).WithPatience();
+        Task.WhenAll(leases.OfType<ILockLease>().Select(lease => lease.DisposeAsync().AsTask())).WithTestTimeout();
 
     private double LargestCall(string operation) => _peer.Measured.Max("redislocking.call.locks", $"redislocking.operation={operation}");
 }

@@ -14,8 +14,8 @@ public sealed class ClockTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _redis = await VendorRedis.StartAsync(VendorRule.RefuseInScripts("TIME"), VendorRule.OneSlotForEachCall, VendorRule.OtherSlotsAreRefusedInScripts);
-        _locks = Providers.Open(_redis.ConnectionString, options => options.OperationDeadline = Patience.ForCall);
+        _redis = await VendorRedis.StartAsync(VendorRule.RejectInScripts("TIME"), VendorRule.OneSlotForEachCall, VendorRule.OtherSlotsAreRejectedInScripts);
+        _locks = Providers.Open(_redis.ConnectionString, options => options.OperationDeadline = TestTimeouts.ServerCall);
     }
 
     public async ValueTask DisposeAsync()
@@ -57,13 +57,13 @@ public sealed class ClockTests : IAsyncLifetime
     [Tier.System]
     public async Task Permit_of_a_dead_holder_expires_without_TIME_and_the_other_permit_remains()
     {
-        await using var living = await _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var dead = await OutsideOfTheFlow.RunAsync(() => _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).AsTask());
-        await dead.DetachAsync(TimeSpan.FromSeconds(1)).WithPatience();
+        await using var living = await _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var dead = await SeparateAsyncFlow.RunAsync(() => _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).AsTask());
+        await dead.DetachAsync(TimeSpan.FromSeconds(1)).WithTestTimeout();
 
-        await using var next = await OutsideOfTheFlow.RunAsync(() => _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask()).WithPatience();
+        await using var next = await SeparateAsyncFlow.RunAsync(() => _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask()).WithTestTimeout();
 
         next.FencingToken.ShouldBeGreaterThan(dead.FencingToken);
-        (await OutsideOfTheFlow.RunAsync(() => _locks.Semaphore("smtp", 2).TryAcquireAsync().AsTask())).ShouldBeNull();
+        (await SeparateAsyncFlow.RunAsync(() => _locks.Semaphore("smtp", 2).TryAcquireAsync().AsTask())).ShouldBeNull();
     }
 }

@@ -20,7 +20,7 @@ public sealed class FlushTests
             var slow = await StartAcquireAsync($"slow:{round}");
             time.Advance(TimeSpan.FromMilliseconds(1));
             peer.Network.PassReplies();
-            leases.Add(await slow.WithPatience());
+            leases.Add(await slow.WithTestTimeout());
         }
 
         // Four calls are sent immediately. The fifth would normally wait for three more calls or for a reply.
@@ -31,7 +31,7 @@ public sealed class FlushTests
 
         (await server.KeysAsync()).ShouldContain("locks:{order:4}");
         peer.Network.PassReplies();
-        leases.AddRange(await Task.WhenAll(calls).WithPatience());
+        leases.AddRange(await Task.WhenAll(calls).WithTestTimeout());
         foreach (var lease in leases)
             await lease.DisposeAsync();
 

@@ -15,7 +15,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
 
     private readonly string _prefix = Providers.NewPrefix();
     private readonly ManualTime _time = new();
-    private readonly ImitatedDelete _delete = new("DELEX");
+    private readonly SimulatedNativeDelete _delete = new("DELEX");
     private readonly List<RedisLockProvider> _opened = [];
 
     private TcpProxy Network => field ??= TcpProxy.Start(redis.Server.Port, _delete);
@@ -52,7 +52,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         for (var round = 0; round < 5; round++)
             await AcquireAndReleaseAsync(locks);
 
-        _delete.Questions.ShouldBePositive();
+        _delete.CommandInfoCalls.ShouldBePositive();
         _delete.Calls.ShouldBe(0);
     }
 
@@ -69,7 +69,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         for (var round = 0; round < 5; round++)
             await AcquireAndReleaseAsync(locks);
 
-        _delete.Calls.ShouldBeLessThanOrEqualTo(_delete.Questions);
+        _delete.Calls.ShouldBeLessThanOrEqualTo(_delete.CommandInfoCalls);
     }
 
     [Theory]
@@ -81,14 +81,14 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     {
         var locks = await OpenWithCommandAsync();
         var calls = _delete.Calls;
-        var probes = _delete.Questions;
+        var probes = _delete.CommandInfoCalls;
         _delete.Error = error;
 
         for (var round = 0; round < 3; round++)
             await AcquireAndReleaseAsync(locks);
 
         // After READONLY, the search for a primary can repeat the probe, whose trial also counts as a call.
-        (_delete.Calls - calls).ShouldBeInRange(expected, expected + _delete.Questions - probes);
+        (_delete.Calls - calls).ShouldBeInRange(expected, expected + _delete.CommandInfoCalls - probes);
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         for (var round = 0; round < 5; round++)
             await AcquireAndReleaseAsync(locks);
 
-        (_delete.Questions, _delete.Calls).ShouldBe((1, 1));
+        (_delete.CommandInfoCalls, _delete.Calls).ShouldBe((1, 1));
     }
 
     [Fact]
@@ -156,14 +156,14 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         var locks = await OpenWithCommandAsync();
         await using var other = await Peer.OpenAsync(redis.Server, _prefix);
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var wait = OutsideOfTheFlow.RunAsync(() => other.Locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
+        var wait = SeparateAsyncFlow.RunAsync(() => other.Locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
         await other.UntilJoinedAsync();
         var calls = _delete.Calls;
 
         (await lease.ReleaseAsync()).ShouldBeTrue();
 
         (await locks.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
-        await (await wait.WithPatience()).ReleaseAsync();
+        await (await wait.WithTestTimeout()).ReleaseAsync();
         for (var round = 0; round < NativeDelete.SkipCountAfterMiss; round++)
             await AcquireAndReleaseAsync(locks);
         _delete.Calls.ShouldBe(calls + 1);
@@ -180,10 +180,10 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         var channel = $"{_prefix}:wake:{own.LeaseId.Split('/')[3]}";
         await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "CHANNELS", channel)).Items.Count == 1, "the provider listens");
         var held = await other.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var wait = OutsideOfTheFlow.RunAsync(() => locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
+        var wait = SeparateAsyncFlow.RunAsync(() => locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
         await Eventually.BecomesTrueAsync(async () => await other.Locks.Administration.FindAsync("order:42") is { Waiters: 1 }, "the waiter is in the queue");
         await held.ReleaseAsync();
-        var lease = await wait.WithPatience();
+        var lease = await wait.WithTestTimeout();
         var calls = _delete.Calls;
 
         (await lease.ReleaseAsync()).ShouldBeTrue();
@@ -229,9 +229,9 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var cut = Network.CutAfterNextRequestContaining(CallOfCommand);
 
-        await Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().WithTestTimeout());
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         (await redis.Server.KeysAsync(_prefix)).ShouldNotContain(Key);
     }
 
@@ -265,8 +265,8 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
 
     private async Task AcquireAndReleaseAsync(RedisLockProvider locks)
     {
-        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await redis.Server.CliAsync("EXISTS", Key)).Number.ShouldBe(0);
     }
 
@@ -282,7 +282,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         async () =>
         {
             await AcquireAndReleaseAsync(locks);
-            return _delete.Calls > _delete.Questions + 3;
+            return _delete.Calls > _delete.CommandInfoCalls + 3;
         },
         "releases use the command");
 
@@ -293,7 +293,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
             options =>
             {
                 options.KeyPrefix = _prefix;
-                options.OperationDeadline = Patience.ForCall;
+                options.OperationDeadline = TestTimeouts.ServerCall;
                 configure?.Invoke(options);
             },
             time ?? _time));

@@ -29,7 +29,7 @@ public sealed class RoundsTests
 
         _canReply.SetResult();
 
-        (await Task.WhenAll(replies).WithPatience()).ShouldBe(["A", "B", "C", "D"]);
+        (await Task.WhenAll(replies).WithTestTimeout()).ShouldBe(["A", "B", "C", "D"]);
         _sent.ShouldBe(["a", "bc", "d"]);
     }
 
@@ -50,7 +50,7 @@ public sealed class RoundsTests
 
         await Should.ThrowAsync<ObjectDisposedException>(() => _rounds.JoinAsync(server, "!"));
 
-        (await _rounds.JoinAsync(server, "a").WithPatience()).ShouldBe("A");
+        (await _rounds.JoinAsync(server, "a").WithTestTimeout()).ShouldBe("A");
     }
 
     private async Task<string> ReplyAsync(string request)

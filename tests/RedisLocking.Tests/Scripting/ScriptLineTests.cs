@@ -25,7 +25,7 @@ public sealed class ScriptLineTests
     {
         const string Code = "local head = redis.pcall('ZPOPMIN', queue)";
 
-        var failure = ServerErrors.OfLayout(reply.Replace("#", $"{GetLineNumber(Code, Force.Text)}", StringComparison.Ordinal), Force);
+        var failure = ServerErrors.FromScriptError(reply.Replace("#", $"{GetLineNumber(Code, Force.Text)}", StringComparison.Ordinal), Force);
 
         failure.Message.ShouldBe($"Redis answered '{translated.Replace("#", GetLocation(Code, "Mutexes/handoff.lua"), StringComparison.Ordinal)}'");
     }
@@ -35,7 +35,7 @@ public sealed class ScriptLineTests
     [InlineData("user_script:99999: boom")]
     [InlineData("user_script:99999999999: boom")]
     public void Line_number_outside_the_script_is_left_unchanged(string reply) =>
-        ServerErrors.OfLayout(reply, Force).Message.ShouldBe($"Redis answered '{reply}'");
+        ServerErrors.FromScriptError(reply, Force).Message.ShouldBe($"Redis answered '{reply}'");
 
     [Fact]
     public void Each_script_line_maps_to_its_source_file()
@@ -56,7 +56,7 @@ public sealed class ScriptLineTests
     {
         await using var server = await RedisServer.StartAsync();
         var clock = new MonotonicClock(TimeProvider.System);
-        await using var connection = RedisConnection.To(server.ConnectionString, clock, NullLogger.Instance);
+        await using var connection = RedisConnection.Create(server.ConnectionString, clock, NullLogger.Instance);
         var runner = new ScriptRunner(connection, new KeySpace("locks"), clock);
 
         var failure = await Should.ThrowAsync<StoreFailure>(
@@ -75,7 +75,7 @@ public sealed class ScriptLineTests
         await server.CliAsync("SCRIPT", "LOAD", MutexScripts.All.Acquire.Text);
         await server.CliAsync("SET", "locks:{job}", "v1/other/1");
 
-        var failure = await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(TimeSpan.Zero).WithPatience());
+        var failure = await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(TimeSpan.Zero).WithTestTimeout());
 
         failure.Message.ShouldContain(GetLocation("redis.call('PTTL'", "Mutexes/acquire-single.lua"));
     }

@@ -21,8 +21,8 @@ public sealed class ServerErrorsTests
     [InlineData("CLUSTERDOWN The cluster is down")]
     public void Failover_error_is_transient_and_redirects_to_another_server(string reply)
     {
-        ServerErrors.IsElsewhere(ServerError(reply)).ShouldBeTrue();
-        ServerErrors.IsPassing(ServerError(reply)).ShouldBeTrue();
+        ServerErrors.IsWrongServer(ServerError(reply)).ShouldBeTrue();
+        ServerErrors.IsTransient(ServerError(reply)).ShouldBeTrue();
     }
 
     [Theory]
@@ -30,8 +30,8 @@ public sealed class ServerErrorsTests
     [InlineData("The server redirected to an endpoint without an address")]
     public void Redirect_that_the_client_could_not_follow_is_transient(string message)
     {
-        ServerErrors.IsElsewhere(ServerError(message)).ShouldBeTrue();
-        ServerErrors.IsElsewhere(ConnectionError(ConnectionFailureType.UnableToConnect, message)).ShouldBeTrue();
+        ServerErrors.IsWrongServer(ServerError(message)).ShouldBeTrue();
+        ServerErrors.IsWrongServer(ConnectionError(ConnectionFailureType.UnableToConnect, message)).ShouldBeTrue();
     }
 
     // Client 2.x fails in-flight calls with these exceptions when it's closed.
@@ -44,7 +44,7 @@ public sealed class ServerErrorsTests
     {
         var error = (Exception)Activator.CreateInstance(type, "closed")!;
 
-        ServerErrors.IsPassing(error).ShouldBeFalse();
+        ServerErrors.IsTransient(error).ShouldBeFalse();
         ServerErrors.ToFailure(error).MayHaveRun.ShouldBeTrue();
     }
 
@@ -53,13 +53,13 @@ public sealed class ServerErrorsTests
     {
         var broken = ConnectionError(ConnectionFailureType.SocketClosed, "SocketClosed on 127.0.0.1:6379");
 
-        ServerErrors.IsPassing(broken).ShouldBeFalse();
+        ServerErrors.IsTransient(broken).ShouldBeFalse();
         ServerErrors.ToFailure(broken).MayHaveRun.ShouldBeTrue();
     }
 
     [Fact]
     public void Lock_kind_mismatch_is_not_transient() =>
-        ServerErrors.IsPassing(ServerError("LOCK is of another kind")).ShouldBeFalse();
+        ServerErrors.IsTransient(ServerError("LOCK is of another kind")).ShouldBeFalse();
 
     [Theory]
     [InlineData("NOPERM this user has no permissions to run the 'zpopmin' command or its subcommand")] // 6.0 to 7.0
@@ -94,13 +94,13 @@ public sealed class ServerErrorsTests
     public void Out_of_memory_error_is_reported_as_a_maxmemory_problem(string reply, string expected) => ServerErrors.ToFailure(ServerError(reply)).Message.ShouldStartWith(expected);
 
     [Theory]
-    [InlineData("NOPERM this user has no permissions to run the 'echo' command", RefusedLogin.RefusedHandshake)]
+    [InlineData("NOPERM this user has no permissions to run the 'echo' command", LoginFailure.HandshakeRejected)]
     [InlineData("ERR max number of clients reached", "ERR max number of clients reached; check that Redis is running and hasn't reached its maxclients limit")]
     [InlineData("SocketClosed (ReadEndOfStream)", "SocketClosed (ReadEndOfStream); check that Redis is running and hasn't reached its maxclients limit")]
     [InlineData(
         "UnableToConnect", "UnableToConnect; check that Redis is running, and that the host, port, and ssl option in the connection string are correct")]
     public void Connection_failure_is_reported_without_the_diagnostic_counters_of_the_client(string reply, string expected) =>
-        ServerErrors.Explain(ConnectionError(ConnectionFailureType.UnableToConnect, $"No connection is active; {reply}, mc: 1/1/0, IOCP: (Busy=0,Free=1000)"))
+        ServerErrors.Describe(ConnectionError(ConnectionFailureType.UnableToConnect, $"No connection is active; {reply}, mc: 1/1/0, IOCP: (Busy=0,Free=1000)"))
             .ShouldBe($"there is no connection to Redis ({expected})");
 
     // Applies to Redis 5 through 6.2.

@@ -22,7 +22,7 @@ public sealed class SlotProbeTests
         await using var redis = await VendorRedis.StartAsync(VendorRule.OneSlotForEachCall);
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString);
         await using var libraryManaged = Open(redis.ConnectionString);
-        await using var applicationManaged = new RedisLockProvider(client, new RedisLockOptions { OperationDeadline = Patience.ForCall });
+        await using var applicationManaged = new RedisLockProvider(client, new RedisLockOptions { OperationDeadline = TestTimeouts.ServerCall });
 
         await AcquireAndReleaseAsync(libraryManaged, NameInSlotOfCounter);
         await AcquireAndReleaseAsync(applicationManaged, NameInSlotOfCounter);
@@ -65,7 +65,7 @@ public sealed class SlotProbeTests
         var server = redis.Primaries[0];
         await using var network = TcpProxy.Start(server.Port);
         await using var locks = Open(network.Endpoint);
-        await using var held = await locks.Mutex("held").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var held = await locks.Mutex("held").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         network.ServerPort = redis.Port;
         network.DropConnections();
@@ -83,7 +83,7 @@ public sealed class SlotProbeTests
                 return (await server.KeysAsync()).Contains(Counter);
             },
             "the counter of a single server is used again");
-        (await held.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await held.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -95,10 +95,10 @@ public sealed class SlotProbeTests
         var probe = new SlotProbe(cluster, new KeySpace("locks"));
         var accepted = Task.FromResult(RedisResult.Create((RedisValue)1));
         client.GetDatabase().ExecuteAsync("EVAL", Arg.Any<ICollection<object>>(), Arg.Any<CommandFlags>()).Returns(late.Task, accepted);
-        cluster.Learn(isCluster: true);
+        cluster.SetResult(isCluster: true);
         for (var server = 0; server < 2; server++)
         {
-            cluster.AskAgain();
+            cluster.RequestRefresh();
             probe.Refresh(client);
         }
 
@@ -108,7 +108,7 @@ public sealed class SlotProbeTests
             () =>
             {
                 probe.Refresh(client);
-                return Task.FromResult(cluster.IsKnownToBeNoCluster);
+                return Task.FromResult(cluster.IsKnownToBeStandalone);
             },
             "the new server has replied");
     }
@@ -135,18 +135,18 @@ public sealed class SlotProbeTests
         await using var locks = new RedisQuorumLockProvider(new RedisLockOptions
         {
             Quorum = [redis.ConnectionString, second.ConnectionString, third.ConnectionString],
-            OperationDeadline = Patience.ForCall,
+            OperationDeadline = TestTimeouts.ServerCall,
         });
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => locks.InitializeAsync().WithPatience()))
+        (await Should.ThrowAsync<LockUnavailableException>(() => locks.InitializeAsync().WithTestTimeout()))
             .Message.ShouldContain("a quorum needs servers without hash slots");
     }
 
     private static async Task<FencingToken> AcquireAndReleaseAsync(RedisLockProvider locks, string name)
     {
-        await using var lease = await locks.Mutex(name).AcquireAsync(TimeSpan.FromSeconds(20)).WithPatience();
+        await using var lease = await locks.Mutex(name).AcquireAsync(TimeSpan.FromSeconds(20)).WithTestTimeout();
         return lease.FencingToken;
     }
 
-    private static RedisLockProvider Open(string connectionString) => Providers.Open(connectionString, options => options.OperationDeadline = Patience.ForCall);
+    private static RedisLockProvider Open(string connectionString) => Providers.Open(connectionString, options => options.OperationDeadline = TestTimeouts.ServerCall);
 }

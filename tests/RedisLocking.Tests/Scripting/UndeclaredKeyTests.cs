@@ -43,7 +43,7 @@ public sealed class UndeclaredKeyTests
 
         await locks.ReadLock("order:0").AcquireAsync(TimeSpan.Zero);
         await locks.AllOf("order:1", "order:2").AcquireAsync(TimeSpan.Zero);
-        await locks.Election("order:4").CampaignAsync("leader").WithPatience();
+        await locks.Election("order:4").CampaignAsync("leader").WithTestTimeout();
 
         // These acquires are batched, and the batches alternate between free and orphaned locks.
         var leases = await Task.WhenAll(Enumerable.Range(5, 35).Select(number => locks.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask()));
@@ -64,7 +64,7 @@ public sealed class UndeclaredKeyTests
 
         (await Task.WhenAll(leases.Select(lease => lease.ReleaseAsync().AsTask()))).ShouldAllBe(wasHeld => wasHeld);
 
-        (await waiting.WithPatience()).FencingToken.ShouldBeGreaterThan(leases[29].FencingToken);
+        (await waiting.WithTestTimeout()).FencingToken.ShouldBeGreaterThan(leases[29].FencingToken);
 
         IDistributedLock Lock(RedisLockProvider provider, int number) => isMutex ? provider.Mutex($"order:{number}") : provider.WriteLock($"order:{number}");
     }

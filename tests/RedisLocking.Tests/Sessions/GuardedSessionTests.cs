@@ -23,7 +23,7 @@ public sealed class GuardedSessionTests(RedisServerFixture redis) : IAsyncLifeti
         _connection = await TransactionClient.ConnectAsync(Server);
         _locks = Providers.Open(Server, options => options.KeyPrefix = _prefix);
         _others = Providers.Open(Server, options => options.KeyPrefix = _prefix);
-        _session = await _locks.OpenSessionAsync(Long).AsTask().WithPatience();
+        _session = await _locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
     }
 
     public async ValueTask DisposeAsync()
@@ -37,35 +37,35 @@ public sealed class GuardedSessionTests(RedisServerFixture redis) : IAsyncLifeti
     [Fact]
     public async Task Guarded_transaction_executes_while_the_session_is_open()
     {
-        await using var lease = await _session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await _session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var transaction = _connection.GetDatabase().CreateTransaction();
         _ = transaction.StringSetAsync($"{_prefix}:written", "1");
-        await lease.GuardAsync(transaction).WithPatience();
+        await lease.GuardAsync(transaction).WithTestTimeout();
 
-        (await transaction.ExecuteAsync().WithPatience()).ShouldBeTrue();
+        (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
     public async Task Guarded_transaction_is_aborted_when_the_session_is_lost_and_another_caller_acquires_the_lock()
     {
-        await using var lease = await _session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await _session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var transaction = _connection.GetDatabase().CreateTransaction();
         _ = transaction.StringSetAsync($"{_prefix}:written", "1");
-        await lease.GuardAsync(transaction).WithPatience();
+        await lease.GuardAsync(transaction).WithTestTimeout();
 
         await Server.DeleteSessionAsync(_prefix);
-        await using var next = await _others.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await _others.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await transaction.ExecuteAsync().WithPatience()).ShouldBeFalse();
+        (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
         (await Server.CliAsync("EXISTS", $"{_prefix}:written")).Number.ShouldBe(0);
     }
 
     [Fact]
     public async Task GuardAsync_throws_for_an_expired_session_even_if_the_lock_is_still_free()
     {
-        await using var lease = await _session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await _session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Server.DeleteSessionAsync(_prefix);
 
-        await Should.ThrowAsync<LockLostException>(() => lease.GuardAsync(_connection.GetDatabase().CreateTransaction()).WithPatience());
+        await Should.ThrowAsync<LockLostException>(() => lease.GuardAsync(_connection.GetDatabase().CreateTransaction()).WithTestTimeout());
     }
 }

@@ -24,8 +24,8 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     {
         var time = new ManualTime();
         await using var peer = await Peer.OpenAsync(Server, time: time);
-        var session = await peer.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
-        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var session = await peer.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var sessionLost = session.Lost;
         var leaseLost = lease.Lost;
         Server.Pause();
@@ -34,8 +34,8 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
             // Redis started its TTL after this process did, so the key outlasts this interval.
             time.Advance(Long - TimeSpan.FromMilliseconds(1));
 
-            await sessionLost.CancelledAsync();
-            await leaseLost.CancelledAsync();
+            await sessionLost.WaitForCancellationAsync();
+            await leaseLost.WaitForCancellationAsync();
             Should.Throw<LockLostException>(lease.ThrowIfLost);
         }
         finally
@@ -47,18 +47,18 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Deleted_session_and_all_its_leases_are_lost_at_the_next_renewal()
     {
-        var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithPatience();
+        var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithTestTimeout();
         var leases = await AcquireAsync(session, count: 300);
 
         await Server.DeleteSessionAsync();
-        await using var next = await _elsewhere.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await _elsewhere.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await session.Lost.CancelledAsync();
+        await session.Lost.WaitForCancellationAsync();
         foreach (var lease in leases)
-            await lease.Lost.CancelledAsync();
+            await lease.Lost.WaitForCancellationAsync();
         (await Server.CliAsync("KEYS", "locks:session:*")).Texts.ShouldBeEmpty();
         next.FencingToken.ShouldBeGreaterThan(leases[7].FencingToken);
-        (await session.CloseAsync().WithPatience()).ShouldBeFalse();
+        (await session.CloseAsync().WithTestTimeout()).ShouldBeFalse();
         next.ThrowIfLost();
         (await Server.KeysAsync()).ShouldBe(["locks:token", "locks:{order:7}"]);
     }
@@ -66,33 +66,33 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Flush_loses_the_session_and_the_next_holder_gets_a_greater_token()
     {
-        var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithPatience();
+        var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithTestTimeout();
         var leases = await AcquireAsync(session, count: 3);
 
         await Server.CliAsync("FLUSHALL");
-        await using var next = await _elsewhere.Locks.Mutex("order:0").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await _elsewhere.Locks.Mutex("order:0").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await session.Lost.CancelledAsync();
-        await leases[2].Lost.CancelledAsync();
+        await session.Lost.WaitForCancellationAsync();
+        await leases[2].Lost.WaitForCancellationAsync();
         next.FencingToken.ShouldBeGreaterThan(leases.Max(lease => lease.FencingToken));
     }
 
     [Fact]
     public async Task Delayed_renewal_does_not_recreate_an_expired_session()
     {
-        var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithPatience();
-        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithTestTimeout();
+        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var key = await Server.SessionKeyAsync();
 
         var late = _here.Network.DetainNextRequestContaining(key);
-        await late.Caught.WithPatience();
+        await late.Caught.WithTestTimeout();
         await _here.CutOffAsync();
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, "the session has expired");
-        await using var next = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await late.DeliverAsync().WithPatience();
+        await using var next = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await late.DeliverAsync().WithTestTimeout();
 
         (await Server.CliAsync("EXISTS", key)).Number.ShouldBe(0);
-        await session.Lost.CancelledAsync();
+        await session.Lost.WaitForCancellationAsync();
         Should.Throw<LockLostException>(lease.ThrowIfLost);
         next.ThrowIfLost();
     }
@@ -100,8 +100,8 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Handoff_to_a_session_that_expires_before_receiving_it_goes_to_the_next_waiter()
     {
-        await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
-        var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+        var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var unreachableWaiter = session.Mutex("order:42").AcquireAsync(Long).AsTask();
         await Server.UntilQueuedAsync("locks:{order:42}");
         var key = await Server.SessionKeyAsync();
@@ -116,7 +116,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         await Server.UntilHeldByAsync("locks:{order:42}", _here);
         await Server.CliAsync("DEL", key);
 
-        await using var lease = await next.WithPatience();
+        await using var lease = await next.WithTestTimeout();
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
 
         // Deliver the message after the handoff window. If it arrived sooner, the caller would get a lease and lose it at the first renewal, as with
@@ -124,7 +124,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         await Task.Delay(TimeSpan.FromSeconds(1.1));
         _here.Network.PassRequests();
         _here.Network.PassReplies();
-        await Should.ThrowAsync<LockException>(() => unreachableWaiter.WithPatience());
+        await Should.ThrowAsync<LockException>(() => unreachableWaiter.WithTestTimeout());
         (await Server.CliAsync("GET", "locks:{order:42}")).Text!.TrimEnd('+').ShouldBe(lease.LeaseId);
         lease.ThrowIfLost();
     }
@@ -132,13 +132,13 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Single_session_lock_that_the_server_lost_is_detected_after_a_reconnect()
     {
-        await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
+        await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
         var leases = await AcquireAsync(session, count: 3);
         await Server.CliAsync("DEL", "locks:{order:1}");
 
         _here.Network.DropConnections();
 
-        await leases[1].Lost.CancelledAsync();
+        await leases[1].Lost.WaitForCancellationAsync();
         session.Lost.IsCancellationRequested.ShouldBeFalse();
         leases[0].ThrowIfLost();
         leases[2].ThrowIfLost();
@@ -147,17 +147,17 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Session_lock_is_not_passed_to_a_waiter_outside_the_session()
     {
-        await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
-        var holder = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+        var holder = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var outside = _here.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await Server.UntilQueuedAsync("locks:{order:42}");
         var inside = session.Mutex("order:42").AcquireAsync(Long).AsTask();
 
         await holder.DisposeAsync();
 
-        var (first, second) = await Task.WhenAny(outside, inside).WithPatience() == outside ? (outside, inside) : (inside, outside);
+        var (first, second) = await Task.WhenAny(outside, inside).WithTestTimeout() == outside ? (outside, inside) : (inside, outside);
         await (await first).DisposeAsync();
-        await (await second.WithPatience()).DisposeAsync();
+        await (await second.WithTestTimeout()).DisposeAsync();
         (await inside).LeaseId.ShouldContain("@");
         (await outside).LeaseId.ShouldNotContain("@");
     }
@@ -171,39 +171,39 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         if (step == "opened")
         {
             var cut = _elsewhere.Network.CutAfterNextRequestContaining(":session:");
-            session = await _elsewhere.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
-            await cut.WithPatience();
+            session = await _elsewhere.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+            await cut.WithTestTimeout();
         }
         else
         {
-            session = await _elsewhere.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
+            session = await _elsewhere.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
         }
 
         var acquireCut = step == "granted" ? _elsewhere.Network.CutAfterNextRequestContaining("locks:{order:42}") : Task.CompletedTask;
-        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await acquireCut.WithPatience();
+        var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await acquireCut.WithTestTimeout();
 
-        (await _here.Locks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await _here.Locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         lease.ThrowIfLost();
-        (await session.CloseAsync().WithPatience()).ShouldBeTrue();
+        (await session.CloseAsync().WithTestTimeout()).ShouldBeTrue();
         await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "only the counter is left");
     }
 
     [Fact]
     public async Task Session_close_that_gets_no_reply_throws_and_frees_the_locks_after_a_reconnect()
     {
-        var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
+        var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
         var leases = await AcquireAsync(session, count: 300);
         await _here.CutOffAsync();
 
-        await Should.ThrowAsync<LockUnavailableException>(() => session.CloseAsync().WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => session.CloseAsync().WithTestTimeout());
         foreach (var lease in leases)
             Should.Throw<LockLostException>(lease.ThrowIfLost);
 
         _here.Network.AcceptConnections();
-        await using var next = await _elsewhere.Locks.Mutex("order:7").AcquireAsync(Long).WithPatience();
+        await using var next = await _elsewhere.Locks.Mutex("order:7").AcquireAsync(Long).WithTestTimeout();
     }
 
     private static Task<ILockLease[]> AcquireAsync(ILockSession session, int count) =>
-        Task.WhenAll(Enumerable.Range(0, count).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
+        Task.WhenAll(Enumerable.Range(0, count).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithTestTimeout();
 }

@@ -26,8 +26,8 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     {
         _locks = Providers.Open(Server, options => options.KeyPrefix = _prefix);
         _others = Providers.Open(Server, options => options.KeyPrefix = _prefix);
-        _session = await _locks.OpenSessionAsync(Long).AsTask().WithPatience();
-        _orphan = await _session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        _session = await _locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+        _orphan = await _session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     public async ValueTask DisposeAsync()
@@ -44,7 +44,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     {
         await Server.DeleteSessionAsync(_prefix);
 
-        await using var next = await _others.Mutex("order:42").AcquireAsync(waits ? Long : TimeSpan.Zero).WithPatience();
+        await using var next = await _others.Mutex("order:42").AcquireAsync(waits ? Long : TimeSpan.Zero).WithTestTimeout();
 
         await ShouldBeHeldByAsync(next);
     }
@@ -53,9 +53,9 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     public async Task Another_session_can_acquire_an_orphaned_lock()
     {
         await Server.DeleteSessionAsync(_prefix);
-        await using var session = await _others.OpenSessionAsync(Long).AsTask().WithPatience();
+        await using var session = await _others.OpenSessionAsync(Long).AsTask().WithTestTimeout();
 
-        await using var next = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await ShouldBeHeldByAsync(next);
     }
@@ -70,21 +70,21 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
 
         await Server.DeleteSessionAsync(_prefix);
 
-        var next = await first.WithPatience();
+        var next = await first.WithTestTimeout();
         second.IsCompleted.ShouldBeFalse();
         next.FencingToken.ShouldBeGreaterThan(_orphan.FencingToken);
         await next.DisposeAsync();
-        await using var last = await second.WithPatience();
+        await using var last = await second.WithTestTimeout();
         last.FencingToken.ShouldBeGreaterThan(next.FencingToken);
     }
 
     [Fact]
     public async Task AllOf_acquires_a_session_lock_only_after_it_is_orphaned()
     {
-        (await _others.AllOf("order:42", "order:43").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await _others.AllOf("order:42", "order:43").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await Server.DeleteSessionAsync(_prefix);
 
-        await using var next = await _others.AllOf("order:42", "order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var next = await _others.AllOf("order:42", "order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await ShouldBeHeldByAsync(next.Parts[0]);
     }
@@ -104,24 +104,24 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
             "write" => _others.WriteLock("order:42"),
             "semaphore" => _others.Semaphore("order:42", 3),
             _ => _others.AllOf(_others.ReadLock("order:42"), _others.Semaphore("order:43", 3)),
-        }).AcquireAsync(Long).WithPatience();
+        }).AcquireAsync(Long).WithTestTimeout();
 
         next.FencingToken.ShouldBeGreaterThan(_orphan.FencingToken);
-        (await _orphan.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        (await _orphan.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         next.ThrowIfLost();
-        (await next.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await next.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
     public async Task Administration_treats_an_orphaned_lock_as_free()
     {
-        (await _others.Administration.FindAsync("order:42").WithPatience()).ShouldNotBeNull().Holders[0].ExpiresIn.ShouldNotBeNull()
+        (await _others.Administration.FindAsync("order:42").WithTestTimeout()).ShouldNotBeNull().Holders[0].ExpiresIn.ShouldNotBeNull()
             .ShouldBeLessThanOrEqualTo(Long);
         await Server.DeleteSessionAsync(_prefix);
 
-        (await _others.Administration.FindAsync("order:42").WithPatience()).ShouldBeNull();
-        (await _others.Administration.ListAsync().AsTask().WithPatience()).Locks.ShouldBeEmpty();
-        (await _others.Administration.ForceReleaseAsync("order:42").WithPatience()).ShouldBeNull();
+        (await _others.Administration.FindAsync("order:42").WithTestTimeout()).ShouldBeNull();
+        (await _others.Administration.ListAsync().AsTask().WithTestTimeout()).Locks.ShouldBeEmpty();
+        (await _others.Administration.ForceReleaseAsync("order:42").WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
@@ -132,27 +132,27 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
         await Server.DeleteSessionAsync(_prefix);
 
         foreach (var wait in new[] { TimeSpan.Zero, Long })
-            (await Should.ThrowAsync<LockLostException>(() => _session.Mutex("order:43").AcquireAsync(wait).WithPatience()))
+            (await Should.ThrowAsync<LockLostException>(() => _session.Mutex("order:43").AcquireAsync(wait).WithTestTimeout()))
                 .Message.ShouldContain("session is lost");
 
-        await lost.CancelledAsync();
-        await _orphan.Lost.CancelledAsync();
+        await lost.WaitForCancellationAsync();
+        await _orphan.Lost.WaitForCancellationAsync();
         Should.Throw<LockLostException>(_orphan.ThrowIfLost).Message.ShouldContain("its session is over");
         (await Server.CliAsync("EXISTS", $"{_prefix}:{{order:43}}", $"{_prefix}:{{order:43}}:queue")).Number.ShouldBe(0);
-        (await _session.CloseAsync().WithPatience()).ShouldBeFalse();
+        (await _session.CloseAsync().WithTestTimeout()).ShouldBeFalse();
         (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
     }
 
     [Fact]
     public async Task Waiter_of_a_deleted_session_fails_and_leaves_the_queue()
     {
-        await using var holder = await _others.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await _others.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = _session.Mutex("order:43").AcquireAsync(Long).AsTask();
         await Server.UntilQueuedAsync($"{_prefix}:{{order:43}}");
 
         await Server.DeleteSessionAsync(_prefix);
 
-        await Should.ThrowAsync<LockLostException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<LockLostException>(() => waiting.WithTestTimeout());
         await Server.UntilQueuedAsync($"{_prefix}:{{order:43}}", entries: 0);
         holder.ThrowIfLost();
     }
@@ -160,7 +160,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     [Fact]
     public async Task Release_skips_the_queue_entry_of_a_deleted_session()
     {
-        var holder = await _others.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _others.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var key = $"{_prefix}:{{order:43}}";
 
         // Simulate an abandoned queue entry whose process is gone and never subscribed.
@@ -171,14 +171,14 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
         await holder.DisposeAsync();
 
         var handedOver = await Server.CliAsync("GET", key);
-        await using var lease = await next.WithPatience();
+        await using var lease = await next.WithTestTimeout();
         handedOver.Text.ShouldBe(lease.LeaseId);
     }
 
     private async Task ShouldBeHeldByAsync(ILockLease next)
     {
         next.FencingToken.ShouldBeGreaterThan(_orphan.FencingToken);
-        (await _orphan.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        (await _orphan.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         next.ThrowIfLost();
         (await Server.CliAsync("GET", Key)).Text!.TrimEnd('+').ShouldBe(next.LeaseId);
     }

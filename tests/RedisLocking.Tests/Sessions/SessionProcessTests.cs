@@ -36,13 +36,13 @@ public sealed class SessionProcessTests(ITestOutputHelper output)
         await killed.KillAsync();
         var startedAt = TimeProvider.System.GetTimestamp();
 
-        var leases = await Task.WhenAll(waitFirst).WithPatience();
+        var leases = await Task.WhenAll(waitFirst).WithTestTimeout();
         Print("all served after", startedAt).ShouldBeLessThan(Ttl + TimeSpan.FromSeconds(5));
         waitSecond.ShouldAllBe(waiting => !waiting.IsCompleted);
         leases.Min(lease => lease.FencingToken).ShouldBeGreaterThan(tokens.Max());
         foreach (var lease in leases)
             await lease.DisposeAsync();
-        var last = await Task.WhenAll(waitSecond).WithPatience();
+        var last = await Task.WhenAll(waitSecond).WithTestTimeout();
         for (var number = 0; number < LockCount; number++)
         {
             last[number].FencingToken.ShouldBeGreaterThan(leases[number].FencingToken);
@@ -82,7 +82,7 @@ public sealed class SessionProcessTests(ITestOutputHelper output)
 
         var leases = new ILockLease[LockCount];
         for (var number = 0; number < LockCount; number++)
-            leases[number] = await peer.Locks.Mutex($"order:{number}").AcquireAsync(Long).WithPatience();
+            leases[number] = await peer.Locks.Mutex($"order:{number}").AcquireAsync(Long).WithTestTimeout();
         stopped.Resume();
 
         for (var number = 0; number < LockCount; number++)

@@ -12,9 +12,9 @@ public sealed class SessionRenewalTests(ITestOutputHelper output)
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);
-        await using var session = await locks.OpenSessionAsync(TimeSpan.FromSeconds(6)).AsTask().WithPatience();
+        await using var session = await locks.OpenSessionAsync(TimeSpan.FromSeconds(6)).AsTask().WithTestTimeout();
         var leases = await Task.WhenAll(
-            Enumerable.Range(0, 5_000).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
+            Enumerable.Range(0, 5_000).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithTestTimeout();
         var key = await server.SessionKeyAsync();
 
         // Each lease is confirmed until the first renewal that occurs a TTL after its acquisition, which is the fourth renewal.

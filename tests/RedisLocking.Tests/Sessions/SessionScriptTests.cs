@@ -34,12 +34,12 @@ public sealed class SessionScriptTests : IAsyncLifetime
     public SessionScriptTests(RedisServerFixture redis)
     {
         _redis = redis;
-        _connection = RedisConnection.To(redis.Server.ConnectionString, _clock, NullLogger.Instance);
+        _connection = RedisConnection.Create(redis.Server.ConnectionString, _clock, NullLogger.Instance);
         _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
         var keySpace = new KeySpace(_prefix);
         _runner = new ScriptRunner(_connection, keySpace, _clock);
-        _ordinary = new LockStore(MutexScripts.All, _runner, _host, Patience.ForCall);
-        _sessionStore = new LockStore(SessionScripts.All, _runner, _host, Patience.ForCall, session: GetSessionKey(Mine));
+        _ordinary = new LockStore(MutexScripts.All, _runner, _host, TestTimeouts.ServerCall);
+        _sessionStore = new LockStore(SessionScripts.All, _runner, _host, TestTimeouts.ServerCall, session: GetSessionKey(Mine));
         _keys = keySpace.ForLock("order:42");
     }
 
@@ -170,7 +170,7 @@ public sealed class SessionScriptTests : IAsyncLifetime
         Server.CliAsync("SET", _keys.Lock, value, "PX", $"{(ttl ?? Ttl).TotalMilliseconds:0}");
 
     private Task<AcquireReply> PollAsync(LockStore store, string id, bool joins = true) =>
-        store.PollAsync(_keys, id, Ttl, tokens: 1, joins, _clock.Now + Patience.ForCall);
+        store.PollAsync(_keys, id, Ttl, tokens: 1, joins, _clock.Now + TestTimeouts.ServerCall);
 
-    private async Task<long> ExtendAsync() => (await _sessionStore.ExtendAsync(_keys, Mine, Ttl, tokens: 1, _clock.Now + Patience.ForCall)).Token;
+    private async Task<long> ExtendAsync() => (await _sessionStore.ExtendAsync(_keys, Mine, Ttl, tokens: 1, _clock.Now + TestTimeouts.ServerCall)).Token;
 }

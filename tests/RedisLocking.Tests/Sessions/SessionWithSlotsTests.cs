@@ -30,7 +30,7 @@ public sealed class SessionWithSlotsTests
 
         locks.Dispose();
 
-        (await others.Mutex("order").AcquireAsync(Long).WithPatience()).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
+        (await others.Mutex("order").AcquireAsync(Long).WithTestTimeout()).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
     [Fact]
@@ -45,8 +45,8 @@ public sealed class SessionWithSlotsTests
 
         redis.Proxies[0].DropConnections();
 
-        await session.Lost.CancelledAsync();
-        await lease.Lost.CancelledAsync();
+        await session.Lost.WaitForCancellationAsync();
+        await lease.Lost.WaitForCancellationAsync();
         await Should.ThrowAsync<LockLostException>(async () => await session.Mutex("other").TryAcquireAsync());
         (await session.CloseAsync()).ShouldBeFalse();
         await Eventually.BecomesTrueAsync(async () => (await redis.Primaries[0].CliAsync("EXISTS", "locks:{order}")).Number == 0, "the lock is released");
@@ -65,9 +65,9 @@ public sealed class SessionWithSlotsTests
         silent.Pause();
         try
         {
-            await session.Lost.CancelledAsync();
+            await session.Lost.WaitForCancellationAsync();
             foreach (var lease in leases)
-                await lease.Lost.CancelledAsync();
+                await lease.Lost.WaitForCancellationAsync();
         }
         finally
         {
@@ -125,8 +125,8 @@ public sealed class SessionWithSlotsTests
         address.DropConnections();
         await Eventually.BecomesTrueAsync(() => locks.IsGrantingAsync(), "the process has detected the hash slots");
 
-        await session.Lost.CancelledAsync();
-        await leases[0].Lost.CancelledAsync();
+        await session.Lost.WaitForCancellationAsync();
+        await leases[0].Lost.WaitForCancellationAsync();
         (await Should.ThrowAsync<LockLostException>(async () => await session.Mutex("other").TryAcquireAsync())).Message.ShouldContain("hash slots");
         await session.DisposeAsync();
         await Eventually.BecomesTrueAsync(async () => await others.Administration.FindAsync("closed") is null, "the lock is released");

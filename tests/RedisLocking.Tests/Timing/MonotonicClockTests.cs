@@ -39,15 +39,15 @@ public sealed class MonotonicClockTests(RedisServerFixture redis)
     {
         var time = new Calendar(TimeProvider.System);
         var options = new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = Providers.NewPrefix() };
-        options.OperationDeadline = Patience.ForCall;
+        options.OperationDeadline = TestTimeouts.ServerCall;
         await using var locks = new RedisLockProvider(options, time);
-        var lease = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lease = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         time.Today += Day;
         await Task.Delay(Moment); // The clocks are compared once per millisecond.
 
         lease.ThrowIfLost();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     private sealed class Calendar(TimeProvider machine) : TimeProvider

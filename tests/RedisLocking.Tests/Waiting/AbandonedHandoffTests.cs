@@ -26,34 +26,34 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
     [Fact]
     public async Task Handoff_in_flight_to_a_canceled_waiter_goes_to_the_next_waiter()
     {
-        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var leaving = _b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
         var next = await HandOffWithoutMessageAsync(holder);
 
         await cancellation.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithTestTimeout());
         await ShouldBePassedOnAsync(next);
     }
 
     [Fact]
     public async Task Handoff_in_flight_to_a_waiter_that_timed_out_goes_to_the_next_waiter()
     {
-        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var leaving = _b.Locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromMilliseconds(200)).AsTask();
         var next = await HandOffWithoutMessageAsync(holder);
 
         _time.Advance(TimeSpan.FromMilliseconds(220));
 
-        (await leaving.WithPatience()).ShouldBeNull();
+        (await leaving.WithTestTimeout()).ShouldBeNull();
         await ShouldBePassedOnAsync(next);
     }
 
     [Fact]
     public async Task Handoff_that_a_poll_accepted_for_a_canceled_waiter_goes_to_the_next_waiter()
     {
-        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var leaving = await _b.JoinSlowlyAsync(() => _b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token));
         var next = await HandOffWithoutMessageAsync(holder);
@@ -62,14 +62,14 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
 
         await cancellation.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithTestTimeout());
         await ShouldBePassedOnAsync(next);
     }
 
     [Fact]
     public async Task Waiter_that_times_out_during_a_poll_leaves_the_queue_when_the_reply_arrives()
     {
-        await using var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var leaving = _b.Locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromMilliseconds(400)).AsTask();
         await _b.UntilJoinedAsync();
         _b.Network.HoldReplies();
@@ -85,47 +85,47 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
         leaving.IsCompleted.ShouldBeFalse();
         _b.Network.PassReplies();
 
-        (await leaving.WithPatience()).ShouldBeNull();
+        (await leaving.WithTestTimeout()).ShouldBeNull();
         await Server.UntilQueuedAsync(Key, entries: 0);
 
         // No local waiter remains, so the next call goes to Redis.
         var before = _b.Network.ScriptCalls;
-        (await _b.Locks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await _b.Locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         _b.Network.ScriptCalls.ShouldBeGreaterThan(before);
     }
 
     [Fact]
     public async Task Handoff_whose_waiter_left_goes_to_the_next_waiter_in_the_same_process()
     {
-        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var leaving = _b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
         var nextLocal = _b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         var competitor = await HandOffWithoutMessageAsync(holder);
 
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithTestTimeout());
         _b.Network.PassReplies();
 
-        await using (var lease = await nextLocal.WithPatience())
+        await using (var lease = await nextLocal.WithTestTimeout())
         {
             competitor.IsCompleted.ShouldBeFalse();
         }
 
-        await using var last = await competitor.WithPatience();
+        await using var last = await competitor.WithTestTimeout();
     }
 
     [Fact]
     public async Task Waiter_that_is_canceled_while_disconnected_leaves_the_queue_after_a_reconnect()
     {
-        await using var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var leaving = _c.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
         await Server.UntilQueuedAsync(Key);
         await _c.CutOffAsync();
 
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithTestTimeout());
         (await Server.QueueEntriesAsync(Key)).Count.ShouldBe(1);
         _c.Network.AcceptConnections();
 
@@ -147,17 +147,17 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
 
     private async Task ShouldBePassedOnAsync(Task<ILockLease> next)
     {
-        var lease = await next.WithPatience();
+        var lease = await next.WithTestTimeout();
 
         // Deliver what was in flight to B. It must not affect C's lease.
         _b.Network.PassReplies();
-        await using (await _b.Locks.Mutex("another").AcquireAsync(TimeSpan.Zero).WithPatience())
+        await using (await _b.Locks.Mutex("another").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
         {
         }
 
         await Eventually.BecomesTrueAsync(() => _b.Locks.SweepCount == 0, "nothing is swept");
         lease.ThrowIfLost();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await Server.KeysAsync()).ShouldBe(["locks:token"]);
     }
 }

@@ -24,7 +24,7 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
     [Fact]
     public async Task Wait_that_expires_during_a_poll_leaves_the_queue_when_the_reply_arrives()
     {
-        await using var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = _b.Locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromMilliseconds(300)).AsTask();
         await _b.UntilJoinedAsync();
         _b.Network.HoldReplies();
@@ -36,7 +36,7 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
 
         _b.Network.PassReplies();
 
-        (await waiting.WithPatience()).ShouldBeNull();
+        (await waiting.WithTestTimeout()).ShouldBeNull();
         await Server.UntilQueuedAsync(Key, entries: 0);
     }
 
@@ -44,7 +44,7 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
     public async Task Join_that_is_overtaken_by_its_own_leave_is_removed_again()
     {
         var held = new LeaseOptions { Ttl = TimeSpan.FromMinutes(10), MaxHold = TimeSpan.FromMinutes(10) };
-        var lost = await _b.Locks.Mutex("order:42", held).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var lost = await _b.Locks.Mutex("order:42", held).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var waiting = _b.Locks.Mutex("order:42", held).AcquireAsync(Long, cancellation.Token).AsTask();
 
@@ -58,7 +58,7 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
         await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the lost lock is requested");
         before = _b.Network.ScriptCalls;
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
         await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the leave was sent before the join ran");
 
         var run = await Server.ScriptsRunAsync();

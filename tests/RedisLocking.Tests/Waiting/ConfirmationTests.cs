@@ -18,13 +18,13 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeersTestBa
 
         var closing = busy.Locks.DisposeAsync().AsTask();
         await Should.ThrowAsync<LockUnavailableException>(() => waiter);
-        await holder.UntilLostAsync(Patience.ForCall);
+        await holder.UntilLostAsync(TestTimeouts.ServerCall);
         busy.Network.PassReplies();
         await Eventually.BecomesTrueAsync(() => !holder.Entry.Tokens.HasPendingRequest, "the reply has arrived");
 
-        (await CreateLock(Elsewhere, "mutex").TryAcquireAsync(TimeSpan.Zero).WithPatience()).ShouldBeNull();
-        (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await closing.WithPatience();
+        (await CreateLock(Elsewhere, "mutex").TryAcquireAsync(TimeSpan.Zero).WithTestTimeout()).ShouldBeNull();
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        await closing.WithTestTimeout();
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeersTestBa
         busy.Network.PassReplies();
         await Eventually.BecomesTrueAsync(() => !holder.Entry.Tokens.HasPendingRequest, "the reply has arrived");
 
-        (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         busy.Locks.SweepCount.ShouldBe(0);
     }
 
@@ -59,7 +59,7 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeersTestBa
         var release = holder.ReleaseAsync().AsTask();
         busy.Network.PassReplies();
 
-        (await release.WithPatience()).ShouldBe(!isLost);
+        (await release.WithTestTimeout()).ShouldBe(!isLost);
         await using var next = (RedisLease)await waiter;
         (next.Entry == holder.Entry).ShouldBe(!isLost);
     }
@@ -79,7 +79,7 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeersTestBa
         var waiter = WaitAsync(Here, "semaphore", permits: 2);
         Time.Advance(0.75 * Budget);
 
-        (await younger.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        (await younger.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         await older.DisposeAsync();
         await UseAsync(waiter);
     }
@@ -99,7 +99,7 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeersTestBa
     {
         peer.Network.HoldReplies();
         var first = WaitAsync(peer, "mutex");
-        var second = CreateLock(peer, "mutex").AcquireAsync(Long, cancellation).AsTask().WithPatience();
+        var second = CreateLock(peer, "mutex").AcquireAsync(Long, cancellation).AsTask().WithTestTimeout();
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", Key)).Number == 1, "Redis has granted the mutex");
         var counter = await ReadTokenCounterAsync();
 
@@ -122,7 +122,7 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeersTestBa
     {
         var waiter = WaitAsync(Here, "semaphore", permits: 2);
         await Here.UntilJoinedAsync(joins, "semaphore");
-        (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         return await waiter;
     }
 }

@@ -23,7 +23,7 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server, time: _stopped);
         await using var c = await Peer.OpenAsync(server, time: _listening);
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         _ = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await b.UntilJoinedAsync();
         var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
@@ -32,7 +32,7 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
         await server.UntilUnsubscribedAsync(b);
 
         await holder.DisposeAsync();
-        await using var lease = await next.WithPatience();
+        await using var lease = await next.WithTestTimeout();
 
         // C's clock is frozen, so C would never have detected the end of the dead waiter's handoff window.
         c.HandOffs("remote").ShouldBe(1);
@@ -46,13 +46,13 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server, time: _stopped);
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         _ = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await b.UntilJoinedAsync();
         await b.CutOffAsync();
         await server.UntilUnsubscribedAsync(b);
 
-        (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         (await server.KeysAsync()).ShouldBe(["locks:token"]);
     }
@@ -64,7 +64,7 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server, time: _stopped);
         await using var c = await Peer.OpenAsync(server);
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         _ = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await b.UntilJoinedAsync();
         var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
@@ -74,7 +74,7 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
         var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
         await b.CutOffAsync();
-        await using var lease = await next.WithPatience();
+        await using var lease = await next.WithTestTimeout();
 
         var waited = TimeProvider.System.GetElapsedTime(startedAt);
         output.WriteLine($"served after {waited.TotalMilliseconds:0} ms");

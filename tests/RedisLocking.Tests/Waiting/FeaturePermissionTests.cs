@@ -48,52 +48,52 @@ public sealed class FeaturePermissionTests : IAsyncLifetime
             _ => UseAdministrationAsync(a, b),
         });
 
-        (await _redis.RefusedAsync("locks:")).ShouldBeEmpty();
+        (await _redis.GetDenialsAsync("locks:")).ShouldBeEmpty();
     }
 
     private async Task HandOverAsync(IDistributedLock first, IDistributedLock second)
     {
-        var holder = await first.AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await second.TryAcquireAsync().WithPatience()).ShouldBeNull();
+        var holder = await first.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await second.TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         var waiting = second.AcquireAsync(Long).AsTask();
         await Eventually.BecomesTrueAsync(async () => (await _redis.Administrator.SendAsync("KEYS", "*:queue")).Items.Count > 0, "the second one waits");
 
-        (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        (await (await waiting.WithPatience()).ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await (await waiting.WithTestTimeout()).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     private async Task UseSessionsAsync(RedisLockProvider a, RedisLockProvider b)
     {
-        await using var session = await a.OpenSessionAsync(TimeSpan.FromSeconds(10)).AsTask().WithPatience();
-        await using var other = await b.OpenSessionAsync(TimeSpan.FromSeconds(10)).AsTask().WithPatience();
+        await using var session = await a.OpenSessionAsync(TimeSpan.FromSeconds(10)).AsTask().WithTestTimeout();
+        await using var other = await b.OpenSessionAsync(TimeSpan.FromSeconds(10)).AsTask().WithTestTimeout();
         await HandOverAsync(session.Mutex("order:42"), other.Mutex("order:42"));
-        (await session.CloseAsync().WithPatience()).ShouldBeTrue();
+        (await session.CloseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     private static async Task UseDetachedLeasesAsync(RedisLockProvider a, RedisLockProvider b)
     {
-        var lease = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var detached = b.Attach(await lease.DetachAsync(Long).WithPatience());
-        (await detached.RenewAsync().WithPatience()).ShouldBeTrue();
-        (await detached.CheckAsync().WithPatience()).ShouldNotBeNull();
-        (await detached.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        var lease = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var detached = b.Attach(await lease.DetachAsync(Long).WithTestTimeout());
+        (await detached.RenewAsync().WithTestTimeout()).ShouldBeTrue();
+        (await detached.CheckAsync().WithTestTimeout()).ShouldNotBeNull();
+        (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     private static async Task UseElectionsAsync(RedisLockProvider a, RedisLockProvider b)
     {
-        await using var leadership = await a.Election("billing").CampaignAsync("a").WithPatience();
-        await leadership.ProclaimAsync("b").AsTask().WithPatience();
+        await using var leadership = await a.Election("billing").CampaignAsync("a").WithTestTimeout();
+        await leadership.ProclaimAsync("b").AsTask().WithTestTimeout();
 
-        (await b.Election("billing").GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("b");
-        (await leadership.ResignAsync().WithPatience()).ShouldBeTrue();
+        (await b.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull().Value.ShouldBe("b");
+        (await leadership.ResignAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     private static async Task UseAdministrationAsync(RedisLockProvider a, RedisLockProvider b)
     {
-        await using var lease = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         (await b.Administration.ListAllAsync().ToArrayAsync()).ShouldHaveSingleItem().Name.Value.ShouldBe("order:42");
-        (await b.Administration.ForceReleaseAsync("order:42").WithPatience()).ShouldNotBeNull();
-        await lease.Lost.CancelledAsync();
+        (await b.Administration.ForceReleaseAsync("order:42").WithTestTimeout()).ShouldNotBeNull();
+        await lease.Lost.WaitForCancellationAsync();
     }
 }

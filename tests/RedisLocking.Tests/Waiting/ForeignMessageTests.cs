@@ -24,7 +24,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
 
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, $"the grant of {id} was released");
 
-        await using var lease = await peer.Locks.Mutex(name).TryAcquireAsync().WithPatience();
+        await using var lease = await peer.Locks.Mutex(name).TryAcquireAsync().WithTestTimeout();
         lease.ShouldNotBeNull();
     }
 
@@ -41,7 +41,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
 
         await Server.CliAsync("PUBLISH", peer.WakeChannel, $"v1 5 1000 {id} {key}");
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         (await Server.CliAsync("GET", key)).Text.ShouldBe(lease.LeaseId);
     }
 
@@ -49,7 +49,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
     public async Task Handoff_message_for_an_ID_that_does_not_hold_the_lock_changes_nothing()
     {
         await using var peer = await Peer.OpenAsync(Server, _prefix);
-        await using var holder = await peer.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await peer.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var key = $"{_prefix}:{{order:42}}";
 
         (await Server.CliAsync("PUBLISH", peer.WakeChannel, $"v1 5 1000 v1/x/1/{peer.Random}/999 {key}")).Number.ShouldBe(1);

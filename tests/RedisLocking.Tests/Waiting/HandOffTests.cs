@@ -21,13 +21,13 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await using var a = await OpenAsync();
         var time = new ManualTime(); // With a frozen clock, B doesn't poll, so only the message can serve it.
         await using var b = await Peer.OpenAsync(Server, _prefix, time: time);
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await b.UntilJoinedAsync();
 
-        (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         b.HandOffs("remote").ShouldBe(1);
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
         (await Server.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId);
@@ -40,13 +40,13 @@ public sealed class HandOffTests(RedisServerFixture redis)
     {
         await using var a = await Peer.OpenAsync(Server, _prefix, WithChannelPrefix);
         await using var b = await Peer.OpenAsync(Server, _prefix, WithChannelPrefix, new ManualTime()); // With a frozen clock, B doesn't poll.
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await b.UntilJoinedAsync();
 
-        (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         b.HandOffs("remote").ShouldBe(1);
 
         static void WithChannelPrefix(RedisLockOptions options) => options.ConnectionString += ",channelPrefix=shop:";
@@ -59,18 +59,18 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await using var client = await ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},channelPrefix=shop:");
         using var measured = new Measurements();
         using var b = new RedisLockProvider(client, new RedisLockOptions { KeyPrefix = _prefix }, new ManualTime(), meterFactory: measured); // B polls once.
-        await using (var first = await b.Mutex("first").AcquireAsync(TimeSpan.Zero).WithPatience())
+        await using (var first = await b.Mutex("first").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
         {
             var channel = $"{_prefix}:wake:{first.LeaseId.Split('/')[3]}";
             await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "it listens");
         }
 
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Mutex("order:42").AcquireAsync(Long).AsTask();
         await Server.UntilQueuedAsync(Key);
-        (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        (await waiting.WithPatience()).ThrowIfLost();
+        (await waiting.WithTestTimeout()).ThrowIfLost();
         measured.Sum("redislocking.handoffs", "redislocking.handoff=remote redislocking.lock.kind=mutex").ShouldBe(1);
     }
 
@@ -80,7 +80,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     {
         await using var a = await OpenAsync();
         await using var b = await OpenAsync();
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await Server.UntilQueuedAsync(Key);
 
@@ -91,7 +91,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
         var maxPolls = (int)(TimeProvider.System.GetElapsedTime(startedAt) / TimeSpan.FromMilliseconds(250)) + 1;
         await holder.DisposeAsync();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         polls.ShouldBeInRange(1, maxPolls);
     }
 
@@ -104,7 +104,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
             for (var index = 0; index < 5; index++)
                 peers.Add(await OpenAsync());
             var served = new List<(int Peer, FencingToken Token)>();
-            var holder = await peers[0].Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+            var holder = await peers[0].Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
             var waiters = new List<Task>();
             for (var index = 1; index < 5; index++)
             {
@@ -113,7 +113,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
             }
 
             await holder.DisposeAsync();
-            await Task.WhenAll(waiters).WithPatience();
+            await Task.WhenAll(waiters).WithTestTimeout();
 
             served.Select(turn => turn.Peer).ShouldBe([1, 2, 3, 4]);
             served.Select(turn => turn.Token).ShouldBeInOrder(SortDirection.Ascending);
@@ -138,7 +138,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await using var a = await OpenAsync();
         await using var b = await OpenAsync();
         await using var c = await OpenAsync();
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var first = b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
         var nextLocal = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
@@ -147,15 +147,15 @@ public sealed class HandOffTests(RedisServerFixture redis)
         var entries = await Server.UntilQueuedAsync(Key, entries: 2);
 
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => first.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => first.WithTestTimeout());
         (await Server.QueueEntriesAsync(Key)).ShouldBe(entries);
         await holder.DisposeAsync();
 
-        var inherited = await nextLocal.WithPatience();
+        var inherited = await nextLocal.WithTestTimeout();
         inherited.LeaseId.ShouldBe(entries[0]);
         competitor.IsCompleted.ShouldBeFalse();
         await inherited.DisposeAsync();
-        await using var last = await competitor.WithPatience();
+        await using var last = await competitor.WithTestTimeout();
         last.LeaseId.ShouldBe(entries[1]);
     }
 
@@ -165,16 +165,16 @@ public sealed class HandOffTests(RedisServerFixture redis)
     {
         await using var a = await OpenAsync();
         await using var b = await OpenAsync();
-        await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
         await Server.UntilQueuedAsync(Key);
 
         await cancellation.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
         await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync(_prefix)).Length == 2, "the queue is gone");
-        (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
     }
 

@@ -17,11 +17,11 @@ public sealed class HandedLeaseTests : LostReplyTestBase
     {
         var time = new ManualTime();
         await using var next = await Peer.OpenAsync(Server, configure: options => options.Ttl = Ttl, time: time);
-        var holder = await Others.Locks.ConflictingLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await Others.Locks.ConflictingLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = next.Locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
         await Server.UntilQueuedAsync(Key);
         await holder.DisposeAsync();
-        var lease = await waiting.WithPatience();
+        var lease = await waiting.WithTestTimeout();
 
         next.Network.HoldRequests();
         time.Advance(Ttl / 4);
@@ -38,7 +38,7 @@ public sealed class HandedLeaseTests : LostReplyTestBase
     public async Task Waiter_that_missed_its_turn_rejoins_at_the_head_of_the_queue(string kind)
     {
         await using var last = await Peer.OpenAsync(Server);
-        var holder = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var slow = Peer.Locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
         await Peer.UntilJoinedAsync(kind: kind == "permit" ? "semaphore" : kind);
         var id = (await Server.UntilQueuedAsync(Key))[0];
@@ -50,7 +50,7 @@ public sealed class HandedLeaseTests : LostReplyTestBase
 
         (await Server.UntilQueuedAsync(Key, entries: 2))[0].ShouldContain(Peer.Random);
         await holder.DisposeAsync();
-        await Task.WhenAll(new[] { slow, behind }.Select(async waiting => await (await waiting).DisposeAsync())).WithPatience();
+        await Task.WhenAll(new[] { slow, behind }.Select(async waiting => await (await waiting).DisposeAsync())).WithTestTimeout();
     }
 
     [Fact]
@@ -59,17 +59,17 @@ public sealed class HandedLeaseTests : LostReplyTestBase
         var time = new ManualTime();
         var maxHold = TimeSpan.FromSeconds(10);
         await using var peer = await Peer.OpenAsync(Server, configure: options => (options.MaxHold, options.LocalPassBudget) = (maxHold, maxHold), time: time);
-        var holder = await Others.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await Others.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var first = peer.Locks.Mutex("job").AcquireAsync(Ttl).AsTask();
         var second = peer.Locks.Mutex("job").AcquireAsync(Ttl).AsTask();
         await peer.UntilJoinedAsync();
         await holder.DisposeAsync();
-        var lease = await first.WithPatience();
+        var lease = await first.WithTestTimeout();
         time.Advance(maxHold * 0.9);
 
         await lease.DisposeAsync();
 
-        await using var next = (RedisLease)await second.WithPatience();
+        await using var next = (RedisLease)await second.WithTestTimeout();
         (next.Entry.ExpiresAt - next.GrantedAt).ShouldBe(maxHold - LeaseClock.Margin(maxHold));
     }
 }

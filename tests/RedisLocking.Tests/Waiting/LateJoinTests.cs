@@ -24,13 +24,13 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
     [Fact]
     public async Task Join_that_arrives_after_its_waiter_rejoined_with_another_ID_is_swept()
     {
-        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var late = _b.Network.DetainNextRequestContaining($"{Key}:queue");
         var waiting = _b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await late.Caught.WithPatience();
+        await late.Caught.WithTestTimeout();
         await Server.UntilQueuedAsync(Key);
         await holder.DisposeAsync();
-        await (await waiting.WithPatience()).DisposeAsync();
+        await (await waiting.WithTestTimeout()).DisposeAsync();
         (await Server.KeysAsync()).ShouldBe(["locks:token"]);
 
         await ShouldAcquireAndBeSweptAsync(late);
@@ -39,13 +39,13 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
     [Fact]
     public async Task Join_that_arrives_after_its_waiter_was_canceled_is_swept()
     {
-        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var late = _b.Network.DetainNextRequestContaining($"{Key}:queue");
         var waiting = _b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
-        await late.Caught.WithPatience();
+        await late.Caught.WithTestTimeout();
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
         await holder.DisposeAsync();
         await Server.UntilQueuedAsync(Key, entries: 0);
 
@@ -55,16 +55,16 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
     [Fact]
     public async Task Join_that_arrives_late_behind_a_holder_does_not_change_the_queue_order()
     {
-        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var late = _b.Network.DetainNextRequestContaining($"{Key}:queue");
         var waiting = _b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await late.Caught.WithPatience();
+        await late.Caught.WithTestTimeout();
         var queuedId = (await Server.UntilQueuedAsync(Key))[0];
 
-        await late.DeliverAsync().WithPatience();
+        await late.DeliverAsync().WithTestTimeout();
         await holder.DisposeAsync();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease.LeaseId.ShouldBe(queuedId);
         await Server.UntilQueuedAsync(Key, entries: 0);
         lease.ThrowIfLost();
@@ -73,7 +73,7 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
     private async Task ShouldAcquireAndBeSweptAsync(DetainedRequest late)
     {
         var before = await LastTokenAsync();
-        await late.DeliverAsync().WithPatience();
+        await late.DeliverAsync().WithTestTimeout();
 
         // A token was issued, so the late join acquired the lock. Its TTL is an hour, so only the sweep can free it.
         (await LastTokenAsync()).ShouldBeGreaterThan(before);

@@ -19,7 +19,7 @@ public sealed class LateMessageTests
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server);
         await using var c = await Peer.OpenAsync(server);
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var late = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await server.UntilQueuedAsync(Key);
         b.Network.HoldReplies();
@@ -28,15 +28,15 @@ public sealed class LateMessageTests
         await server.UntilHeldByAsync(Key, b);
 
         // B's handoff window expires while its message is still in flight, and C acquires the lock.
-        var other = await c.Locks.Mutex("order:42").AcquireAsync(Long).WithPatience();
+        var other = await c.Locks.Mutex("order:42").AcquireAsync(Long).WithTestTimeout();
         b.Network.PassReplies();
 
         await Eventually.BecomesTrueAsync(() => b.Measured.Sum("redislocking.claims.expired", "redislocking.lock.kind=mutex") == 1, "the late message came");
         await server.UntilQueuedAsync(Key);
         late.IsCompleted.ShouldBeFalse();
         other.ThrowIfLost();
-        (await other.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await using var lease = await late.WithPatience();
+        (await other.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        await using var lease = await late.WithTestTimeout();
         lease.FencingToken.ShouldBeGreaterThan(other.FencingToken);
     }
 
@@ -47,7 +47,7 @@ public sealed class LateMessageTests
         await using var a = await Peer.OpenAsync(server);
         var time = new ManualTime();
         await using var b = await Peer.OpenAsync(server, time: time);
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var first = await b.JoinSlowlyAsync(() => b.Locks.Mutex("order:42").AcquireAsync(Long));
         var second = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         b.Network.HoldReplies();
@@ -63,11 +63,11 @@ public sealed class LateMessageTests
             "a poll has found the handoff");
         b.Network.PassReplies();
 
-        var lease = await first.WithPatience();
+        var lease = await first.WithTestTimeout();
         await Task.Delay(100);
         second.IsCompleted.ShouldBeFalse();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await using var next = await second.WithPatience();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        await using var next = await second.WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 }

@@ -24,11 +24,11 @@ public sealed class LocalConflictTests : DedicatedRedisTestBase
     [Fact]
     public async Task Lock_that_is_held_in_this_process_causes_a_conflict_without_a_command()
     {
-        await using var holder = await _here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await _here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var before = _here.Network.ScriptCalls;
 
         for (var duplicate = 0; duplicate < 1_000; duplicate++)
-            (await _here.Locks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+            (await _here.Locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 
         _here.Network.ScriptCalls.ShouldBe(before);
     }
@@ -36,27 +36,27 @@ public sealed class LocalConflictTests : DedicatedRedisTestBase
     [Fact]
     public async Task Lock_that_is_awaited_in_this_process_causes_a_conflict_without_a_command()
     {
-        await using var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var waiting = _here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(5), cancellation.Token).AsTask();
         await _here.UntilJoinedAsync();
         var before = _here.Network.ScriptCalls;
 
         for (var duplicate = 0; duplicate < 1_000; duplicate++)
-            (await _here.Locks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
+            (await _here.Locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 
         _here.Network.ScriptCalls.ShouldBe(before);
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
     }
 
     [Fact]
     public async Task Local_conflict_sets_RetryAfter_from_the_TTL_of_the_holder()
     {
         await using var holder = await _here.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromSeconds(5) })
-            .AcquireAsync(TimeSpan.Zero).WithPatience();
+            .AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var conflict = await Should.ThrowAsync<LockConflictException>(() => _here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience());
+        var conflict = await Should.ThrowAsync<LockConflictException>(() => _here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
 
         conflict.RetryAfter.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromTicks(1), TimeSpan.FromSeconds(5));
     }
@@ -67,20 +67,20 @@ public sealed class LocalConflictTests : DedicatedRedisTestBase
         var (duplicates, requests) = await AcquireConcurrentlyAsync(50);
 
         requests.ShouldBe(1);
-        var leases = (await Task.WhenAll(duplicates).WithPatience()).OfType<ILockLease>().ToArray();
+        var leases = (await Task.WhenAll(duplicates).WithTestTimeout()).OfType<ILockLease>().ToArray();
         leases.Length.ShouldBe(1);
-        (await leases[0].ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await leases[0].ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
     public async Task Duplicates_during_the_first_attempt_share_its_conflict()
     {
-        await using var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         var (duplicates, requests) = await AcquireConcurrentlyAsync(50);
 
         requests.ShouldBe(1);
-        (await Task.WhenAll(duplicates).WithPatience()).ShouldAllBe(lease => lease == null);
+        (await Task.WhenAll(duplicates).WithTestTimeout()).ShouldAllBe(lease => lease == null);
     }
 
     [Fact]
@@ -92,23 +92,23 @@ public sealed class LocalConflictTests : DedicatedRedisTestBase
 
         requests.ShouldBe(1);
         foreach (var duplicate in duplicates)
-            (await Should.ThrowAsync<LockUnavailableException>(() => duplicate.WithPatience())).Message.ShouldContain("holds what this version did not write");
+            (await Should.ThrowAsync<LockUnavailableException>(() => duplicate.WithTestTimeout())).Message.ShouldContain("holds what this version did not write");
     }
 
     [Fact]
     [Tier.System]
     public async Task Waiter_behind_a_failed_attempt_joins_the_queue()
     {
-        var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         _here.Network.HoldReplies();
         var rejected = _here.Locks.Mutex("order:42").TryAcquireAsync().AsTask();
         var waiting = _here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
         _here.Network.PassReplies();
 
-        (await rejected.WithPatience()).ShouldBeNull();
+        (await rejected.WithTestTimeout()).ShouldBeNull();
         await Server.UntilQueuedAsync(Key);
         await holder.DisposeAsync();
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
     }
 
     /// <summary>Starts multiple acquires of one lock before the first reply arrives. Returns their tasks and the number of commands that they sent.</summary>
@@ -120,7 +120,7 @@ public sealed class LocalConflictTests : DedicatedRedisTestBase
         await Eventually.BecomesTrueAsync(() => _here.Network.ScriptCalls > before, "the first attempt was sent");
         duplicates.ShouldAllBe(duplicate => !duplicate.IsCompleted);
         _here.Network.PassReplies();
-        await Task.WhenAll(duplicates).ContinueWith(_ => { }, TaskScheduler.Default).WithPatience();
+        await Task.WhenAll(duplicates).ContinueWith(_ => { }, TaskScheduler.Default).WithTestTimeout();
         return (duplicates, _here.Network.ScriptCalls - before);
     }
 }

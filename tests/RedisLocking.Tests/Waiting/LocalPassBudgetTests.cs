@@ -19,13 +19,13 @@ public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHe
     {
         await using var a = await OpenAsync(TimeSpan.Zero);
         await using var b = await OpenAsync(TimeSpan.Zero);
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var served = new List<Peer>();
         var waiters = Enumerable.Range(0, 12).Select(index => WaitAndLeaveAsync(index % 2 == 0 ? a : b)).ToArray();
         await Server.UntilQueuedAsync(Key);
 
         await holder.DisposeAsync();
-        await Task.WhenAll(waiters).WithPatience();
+        await Task.WhenAll(waiters).WithTestTimeout();
 
         served.ShouldBe(Enumerable.Range(0, 12).Select(turn => turn % 2 == 0 ? b : a));
         a.HandOffs("local").ShouldBe(0);
@@ -55,13 +55,13 @@ public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHe
         for (var round = 0; round < 20; round++)
         {
             var startedAt = TimeProvider.System.GetTimestamp();
-            await using var lease = await other.Locks.Mutex("order:42").AcquireAsync(Long).WithPatience();
+            await using var lease = await other.Locks.Mutex("order:42").AcquireAsync(Long).WithTestTimeout();
             var waited = TimeProvider.System.GetElapsedTime(startedAt);
             longest = waited > longest ? waited : longest;
         }
 
         await stop.CancelAsync();
-        await Task.WhenAll(workers).WithPatience();
+        await Task.WhenAll(workers).WithTestTimeout();
         output.WriteLine($"waited {longest.TotalMilliseconds:0} ms at most, during {grants} competing acquisitions");
         longest.ShouldBeLessThan(TimeSpan.FromSeconds(5));
 

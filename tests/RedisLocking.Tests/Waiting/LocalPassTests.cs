@@ -23,13 +23,13 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     public async Task Local_waiters_are_served_in_order_with_one_token_request_per_2048_waiters(int count, int topUps)
     {
         await using var here = await OpenAsync();
-        var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var served = new List<(int Waiter, FencingToken Token, string LeaseId)>();
         var waiters = Enumerable.Range(0, count).Select(WaitAndLeaveAsync).ToArray();
         var before = here.Network.ScriptCalls;
 
         await holder.DisposeAsync();
-        await Task.WhenAll(waiters).WithPatience();
+        await Task.WhenAll(waiters).WithTestTimeout();
 
         // Expect one token request per 2,048 waiters, plus the final release. The two extra calls allow for renewals if this takes 10 s.
         (here.Network.ScriptCalls - before).ShouldBeInRange(topUps + 1, topUps + 3);
@@ -54,16 +54,16 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     {
         await using var here = await OpenAsync();
         await using var elsewhere = await OpenAsync();
-        var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiters = Enumerable.Range(0, 10).Select(async _ =>
         {
             await using var passed = await here.Locks.Mutex("order:42").AcquireAsync(Long);
             return passed.FencingToken;
         }).ToArray();
         await holder.DisposeAsync();
-        var tokens = await Task.WhenAll(waiters).WithPatience();
+        var tokens = await Task.WhenAll(waiters).WithTestTimeout();
 
-        await using var lease = await elsewhere.Locks.Mutex("order:42").AcquireAsync(Long).WithPatience();
+        await using var lease = await elsewhere.Locks.Mutex("order:42").AcquireAsync(Long).WithTestTimeout();
 
         lease.FencingToken.ShouldBeGreaterThan(tokens.Max());
     }
@@ -72,19 +72,19 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     public async Task Passed_lease_is_invalid_and_cannot_affect_its_successor()
     {
         await using var here = await OpenAsync();
-        var passed = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var passed = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = here.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        (await passed.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await using var lease = await waiting.WithPatience();
+        (await passed.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        await using var lease = await waiting.WithTestTimeout();
 
         Should.Throw<LockLostException>(passed.ThrowIfLost).Message.ShouldContain("was released");
-        (await passed.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await passed.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await passed.DisposeAsync();
 
         lease.ThrowIfLost();
         lease.LeaseId.ShouldNotBe(passed.LeaseId);
         (await Server.CliAsync("EXISTS", Key)).Number.ShouldBe(1);
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await Server.CliAsync("EXISTS", Key)).Number.ShouldBe(0);
     }
 
@@ -93,35 +93,35 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     public async Task Passed_lease_is_renewed_for_its_new_holder()
     {
         await using var here = await OpenAsync(options => options.Ttl = TimeSpan.FromSeconds(2));
-        var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = here.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await holder.DisposeAsync();
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
 
         await Eventually.BecomesTrueAsync(
             () => here.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed") >= 6, "it was renewed for two TTLs");
 
         lease.ThrowIfLost();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
     public async Task Waiters_that_request_a_different_TTL_acquire_the_lock_through_Redis()
     {
         await using var here = await OpenAsync();
-        var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var longer = here.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromMinutes(10) }).AcquireAsync(Long).AsTask();
         var shorter = here.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromSeconds(5) }).AcquireAsync(Long).AsTask();
 
         await holder.DisposeAsync();
 
-        await using (await longer.WithPatience())
+        await using (await longer.WithTestTimeout())
         {
             (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(500_000, 600_000);
             shorter.IsCompleted.ShouldBeFalse();
         }
 
-        await using (await shorter.WithPatience())
+        await using (await shorter.WithTestTimeout())
         {
             (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(1, 5_000);
         }
@@ -134,12 +134,12 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     public async Task Waiter_with_a_different_MaxHold_is_not_passed_the_lock_and_its_limit_applies()
     {
         await using var here = await OpenAsync();
-        var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var limited = here.Locks.Mutex("order:42", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) }).AcquireAsync(Long).AsTask();
 
         await holder.DisposeAsync();
 
-        await using var lease = await limited.WithPatience();
+        await using var lease = await limited.WithTestTimeout();
         here.HandOffs("local").ShouldBe(0);
         await lease.UntilLostAsync(TimeSpan.FromSeconds(30));
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("maximum allowed time");
@@ -151,13 +151,13 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     {
         var maxHold = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) };
         await using var here = await OpenAsync();
-        var holder = await here.Locks.Mutex("order:42", maxHold).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await here.Locks.Mutex("order:42", maxHold).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = here.Locks.Mutex("order:42", maxHold).AcquireAsync(Long).AsTask();
         await Task.Delay(TimeSpan.FromSeconds(1));
         var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         await lease.UntilLostAsync(TimeSpan.FromSeconds(30));
 
         TimeProvider.System.GetElapsedTime(startedAt).ShouldBeGreaterThan(TimeSpan.FromSeconds(1.5));

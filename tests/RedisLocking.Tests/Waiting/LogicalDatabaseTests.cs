@@ -33,18 +33,18 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
     [Fact]
     public async Task Release_wakes_only_the_waiter_in_its_own_database()
     {
-        var staged = await _staging.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var real = await _production.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var staged = await _staging.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var real = await _production.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await using var waiter = await OpenAsync(database: 2, _time); // With a frozen clock, only a message can serve it.
         var waiting = waiter.Locks.Mutex(Name).AcquireAsync(Long).AsTask();
         await waiter.UntilJoinedAsync();
 
-        (await staged.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        (await _production.Locks.Administration.FindAsync(Name).WithPatience())!.Waiters.ShouldBe(1);
+        (await staged.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await _production.Locks.Administration.FindAsync(Name).WithTestTimeout())!.Waiters.ShouldBe(1);
         waiting.IsCompleted.ShouldBeFalse();
 
-        (await real.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await using var next = await waiting.WithPatience();
+        (await real.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        await using var next = await waiting.WithTestTimeout();
         waiter.HandOffs("remote").ShouldBe(1);
     }
 
@@ -52,34 +52,34 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
     public async Task Forced_release_revokes_only_the_lease_in_its_own_database(string kind)
     {
-        await using var staged = await _staging.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var real = await _production.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var staged = await _staging.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var real = await _production.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await _staging.Locks.Administration.ForceReleaseAsync(Name).WithPatience()).ShouldNotBeNull();
+        (await _staging.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();
 
-        await staged.Lost.CancelledAsync();
+        await staged.Lost.WaitForCancellationAsync();
         await DrainProductionMessagesAsync();
         real.ThrowIfLost();
-        (await _production.Locks.Administration.FindAsync(Name).WithPatience()).ShouldNotBeNull();
+        (await _production.Locks.Administration.FindAsync(Name).WithTestTimeout()).ShouldNotBeNull();
     }
 
     [Fact]
     public async Task Election_is_led_and_observed_only_in_its_own_database()
     {
-        await using var staged = await _staging.Locks.Election(Name).CampaignAsync("staged").WithPatience();
-        await using var real = await _production.Locks.Election(Name).CampaignAsync("real").WithPatience();
+        await using var staged = await _staging.Locks.Election(Name).CampaignAsync("staged").WithTestTimeout();
+        await using var real = await _production.Locks.Election(Name).CampaignAsync("real").WithTestTimeout();
         await using var observed = _production.Locks.Election(Name).ObserveAsync().GetAsyncEnumerator();
-        (await observed.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
+        (await observed.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
         observed.Current.Leader!.Value.ShouldBe("real");
 
-        await staged.ProclaimAsync("staged again").AsTask().WithPatience();
-        await _staging.Locks.Administration.ForceReleaseAsync(Name).WithPatience();
-        await staged.Lost.CancelledAsync();
+        await staged.ProclaimAsync("staged again").AsTask().WithTestTimeout();
+        await _staging.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout();
+        await staged.Lost.WaitForCancellationAsync();
         await DrainProductionMessagesAsync();
         real.ThrowIfLost();
-        await real.ProclaimAsync("real again").AsTask().WithPatience();
+        await real.ProclaimAsync("real again").AsTask().WithTestTimeout();
 
-        (await observed.MoveNextAsync().AsTask().WithPatience()).ShouldBeTrue();
+        (await observed.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
         observed.Current.Leader!.Value.ShouldBe("real again");
     }
 
@@ -87,15 +87,15 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
     [Tier.System]
     public async Task Closing_a_session_affects_only_its_own_database()
     {
-        var staged = await _staging.Locks.OpenSessionAsync(Ttl).AsTask().WithPatience();
-        await using var real = await _production.Locks.OpenSessionAsync(Ttl).AsTask().WithPatience();
-        await using var staged42 = await staged.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var staged43 = await staged.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var real42 = await real.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var real43 = await real.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var staged = await _staging.Locks.OpenSessionAsync(Ttl).AsTask().WithTestTimeout();
+        await using var real = await _production.Locks.OpenSessionAsync(Ttl).AsTask().WithTestTimeout();
+        await using var staged42 = await staged.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var staged43 = await staged.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var real42 = await real.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var real43 = await real.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await _staging.Locks.Administration.ForceReleaseAsync(Name).WithPatience();
-        (await staged.CloseAsync().AsTask().WithPatience()).ShouldBeTrue();
+        await _staging.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout();
+        (await staged.CloseAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
 
         await DrainProductionMessagesAsync();
         real42.ThrowIfLost();
@@ -106,9 +106,9 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
     /// <summary>Waits until production has received a new forced release, and therefore all previous ones.</summary>
     private async Task DrainProductionMessagesAsync()
     {
-        await using var last = await _production.Locks.Mutex("last").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await _production.Locks.Administration.ForceReleaseAsync("last").WithPatience();
-        await last.Lost.CancelledAsync();
+        await using var last = await _production.Locks.Mutex("last").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await _production.Locks.Administration.ForceReleaseAsync("last").WithTestTimeout();
+        await last.Lost.WaitForCancellationAsync();
     }
 
     private Task<Peer> OpenAsync(int database, ManualTime? time = null) => Peer.OpenAsync(

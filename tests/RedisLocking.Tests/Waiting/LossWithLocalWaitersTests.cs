@@ -20,16 +20,16 @@ public sealed class LossWithLocalWaitersTests(RedisServerFixture redis)
     public async Task Next_local_waiter_reacquires_a_deleted_lock_after_its_holder_is_notified()
     {
         await using var here = await OpenAsync();
-        await using var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = here.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await Server.CliAsync("DEL", Key);
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
 
         holder.Lost.IsCancellationRequested.ShouldBeTrue();
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
         (await Server.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId);
-        (await holder.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         lease.ThrowIfLost();
         (await Server.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId);
     }
@@ -40,17 +40,17 @@ public sealed class LossWithLocalWaitersTests(RedisServerFixture redis)
     {
         await using var here = await OpenAsync();
         await using var elsewhere = await OpenAsync();
-        await using var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = here.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await Server.CliAsync("DEL", Key);
-        var otherHolder = await elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var otherHolder = await elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await holder.UntilLostAsync(TimeSpan.FromSeconds(30));
         await Server.UntilQueuedAsync(Key);
         waiting.IsCompleted.ShouldBeFalse();
         await otherHolder.DisposeAsync();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease.FencingToken.ShouldBeGreaterThan(otherHolder.FencingToken);
     }
 
@@ -59,9 +59,9 @@ public sealed class LossWithLocalWaitersTests(RedisServerFixture redis)
     {
         var options = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) };
         await using var here = await OpenAsync();
-        await using var hung = await here.Locks.Mutex("order:42", options).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var hung = await here.Locks.Mutex("order:42", options).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await using var lease = await here.Locks.Mutex("order:42", options).AcquireAsync(Long).WithPatience();
+        await using var lease = await here.Locks.Mutex("order:42", options).AcquireAsync(Long).WithTestTimeout();
 
         Should.Throw<LockLostException>(hung.ThrowIfLost).Message.ShouldContain("maximum allowed time");
         lease.FencingToken.ShouldBeGreaterThan(hung.FencingToken);

@@ -17,7 +17,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await using var a = await Peer.OpenAsync(server);
         var time = new ManualTime();
         await using var b = await Peer.OpenAsync(server, time: time);
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         var queuedId = (await server.UntilQueuedAsync(Key))[0];
         await b.UntilJoinedAsync();
@@ -46,7 +46,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server);
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         var queuedId = (await server.UntilQueuedAsync(Key))[0];
         await b.Network.RefuseConnectionsAsync();
@@ -57,7 +57,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         Print("served after", startedAt);
         lease.LeaseId.ShouldBe(queuedId);
         await Eventually.BecomesTrueAsync(() => b.HandOffs("promoted") == 1, "the grant was counted");
@@ -69,7 +69,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server);
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await server.UntilQueuedAsync(Key);
         b.Network.HoldReplies();
@@ -79,7 +79,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         b.Network.DropConnections();
         b.Network.PassReplies();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
         (await server.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId);
     }
@@ -91,7 +91,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await using var a = await Peer.OpenAsync(server);
         var time = new ManualTime();
         await using var b = await Peer.OpenAsync(server, time: time);
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         var queuedId = (await server.UntilQueuedAsync(Key))[0];
         await b.UntilJoinedAsync();
@@ -108,7 +108,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
 
         // From here on, B's clock is frozen again, so B no longer polls.
         await holder.DisposeAsync();
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease.LeaseId.ShouldBe(queuedId);
         b.HandOffs("remote").ShouldBe(1);
     }
@@ -120,7 +120,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         Assert.SkipWhen(await server.VersionAsync() < new Version(7, 0), "Before Redis 7.0, a user who loses the right to a channel keeps the subscription.");
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server);
-        await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
 
         // Revoking the channel permission drops the subscription, which only a poll detects. The client retries multiple times while it reconnects,
@@ -143,7 +143,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
 
         await server.UntilSubscribedAsync(b);
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
             for (var index = 0; index < 8; index++)
                 peers.Add(await Peer.OpenAsync(server, configure: options => options.LocalPassBudget = TimeSpan.Zero));
             await using var operations = await server.ConnectAsync();
-            var holder = await peers[0].Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+            var holder = await peers[0].Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
             var tokens = new List<FencingToken> { holder.FencingToken };
             var inside = 0;
             var waiters = Enumerable.Range(0, 64).Select(index => WaitAndLeaveAsync(peers[index % 8])).ToArray();
@@ -164,7 +164,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
 
             await operations.SendAsync("CLIENT", "KILL", "TYPE", "pubsub");
             await holder.DisposeAsync();
-            var drained = Task.WhenAll(waiters).WithPatience();
+            var drained = Task.WhenAll(waiters).WithTestTimeout();
             while (!drained.IsCompleted)
             {
                 await operations.SendAsync("CLIENT", "KILL", "TYPE", "pubsub");

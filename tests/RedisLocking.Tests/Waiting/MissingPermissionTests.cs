@@ -30,12 +30,12 @@ public sealed class MissingPermissionTests : IAsyncLifetime
     {
         await using var a = Providers.Open(_redis.Server);
         await using var b = Providers.Open(_redis.Server);
-        await using var sessionOfA = await a.OpenSessionAsync(Long).AsTask().WithPatience();
-        await using var sessionOfB = await b.OpenSessionAsync(Long).AsTask().WithPatience();
+        await using var sessionOfA = await a.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+        await using var sessionOfB = await b.OpenSessionAsync(Long).AsTask().WithTestTimeout();
         foreach (var missing in Commands())
         {
             var name = $"without {missing}";
-            var holder = await AcquireAsync(a, sessionOfA, kind, name).WithPatience();
+            var holder = await AcquireAsync(a, sessionOfA, kind, name).WithTestTimeout();
             var waiting = AcquireAsync(b, sessionOfB, kind == "reader" ? "writer" : kind, name);
             await Eventually.BecomesTrueAsync(
                 async () => (await _redis.Administrator.SendAsync("EXISTS", $"locks:{{{name}}}:queue")).Number == 1, "the other one waits");
@@ -43,7 +43,7 @@ public sealed class MissingPermissionTests : IAsyncLifetime
             await _redis.Administrator.SendAsync("ACL", "SETUSER", "default", $"-{missing}");
             try
             {
-                (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue(name);
+                (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue(name);
             }
             catch (LockUnavailableException exception)
             {
@@ -53,7 +53,7 @@ public sealed class MissingPermissionTests : IAsyncLifetime
             await _redis.Administrator.SendAsync("ACL", "SETUSER", "default", $"+{missing}");
             try
             {
-                await (await waiting.WithPatience()).ReleaseAsync().WithPatience();
+                await (await waiting.WithTestTimeout()).ReleaseAsync().WithTestTimeout();
             }
             catch (LockUnavailableException exception)
             {
@@ -70,12 +70,12 @@ public sealed class MissingPermissionTests : IAsyncLifetime
         var ttl = TimeSpan.FromSeconds(6);
         var options = new RedisLockOptions { ConnectionString = _redis.Server.ConnectionString, Ttl = ttl, OperationDeadline = TimeSpan.FromSeconds(30) };
         await using var locks = new RedisLockProvider(options, loggerFactory: log);
-        await using var session = await locks.OpenSessionAsync(ttl).AsTask().WithPatience();
-        await using var lease = await AcquireAsync(locks, session, kind, "order:42").WithPatience();
+        await using var session = await locks.OpenSessionAsync(ttl).AsTask().WithTestTimeout();
+        await using var lease = await AcquireAsync(locks, session, kind, "order:42").WithTestTimeout();
 
         await _redis.Administrator.SendAsync("ACL", "SETUSER", "default", "-mget");
         await Eventually.BecomesTrueAsync(() => log.Count("lacks a permission, +mget ") > 0, "the log reports the permission");
-        await lease.Lost.CancelledAsync();
+        await lease.Lost.WaitForCancellationAsync();
 
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain(kind == "session" ? "its session is over" : "its TTL passed");
     }

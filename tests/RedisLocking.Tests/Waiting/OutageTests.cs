@@ -16,7 +16,7 @@ public sealed class OutageTests
         // Use a new server, so that the leave script must be loaded while the provider closes.
         await using var server = await RedisServer.StartAsync();
         await using var a = Providers.Open(server);
-        await using var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var b = Providers.Open(server);
         var waiting = b.Mutex("order:42").AcquireAsync(Long).AsTask();
         await server.UntilQueuedAsync(Key);
@@ -24,7 +24,7 @@ public sealed class OutageTests
         await b.DisposeAsync();
 
         (await server.QueueEntriesAsync(Key)).ShouldBeEmpty();
-        (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience())).Message.ShouldContain("provider was closed");
+        (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout())).Message.ShouldContain("provider was closed");
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class OutageTests
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server, time: new ManualTime());
         await using var c = await Peer.OpenAsync(server, time: new ManualTime());
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var closed = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await b.UntilJoinedAsync();
         var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
@@ -46,8 +46,8 @@ public sealed class OutageTests
         var closing = b.Locks.DisposeAsync();
 
         // C's clock is frozen, so only a handoff message can serve it.
-        await using var lease = await next.WithPatience();
-        await Should.ThrowAsync<LockUnavailableException>(() => closed.WithPatience());
+        await using var lease = await next.WithTestTimeout();
+        await Should.ThrowAsync<LockUnavailableException>(() => closed.WithTestTimeout());
         b.Network.PassReplies();
         await closing;
     }
@@ -62,7 +62,7 @@ public sealed class OutageTests
         await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()).Contains(Key), "the acquire has run");
 
         var closing = b.Locks.DisposeAsync();
-        await Should.ThrowAsync<LockUnavailableException>(() => inFlight.WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => inFlight.WithTestTimeout());
         b.Network.PassReplies();
         await closing;
 
@@ -75,13 +75,13 @@ public sealed class OutageTests
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server);
-        await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await server.UntilQueuedAsync(Key);
 
         await server.RestartAsync();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
         (await server.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId);
     }
@@ -92,7 +92,7 @@ public sealed class OutageTests
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server);
-        await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         var before = await server.UntilQueuedAsync(Key);
         await b.CutOffAsync();
@@ -104,7 +104,7 @@ public sealed class OutageTests
         after.ShouldNotBe(before);
         waiting.IsCompleted.ShouldBeFalse();
         await server.CliAsync("DEL", Key);
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease.LeaseId.ShouldBe(after[0]);
     }
 
@@ -124,7 +124,7 @@ public sealed class OutageTests
         var callers = Enumerable.Range(0, 200).Select(index => peer.Locks.Mutex($"n{index}").AcquireAsync(TimeSpan.Zero).AsTask()).ToArray();
 
         foreach (var caller in callers)
-            (await Should.ThrowAsync<LockUnavailableException>(() => caller.WithPatience())).Message.ShouldContain("no connection");
+            (await Should.ThrowAsync<LockUnavailableException>(() => caller.WithTestTimeout())).Message.ShouldContain("no connection");
         (Calls() - before).ShouldBeLessThan(20);
 
         int Calls() => peer.Measured.Count("redislocking.call.locks", "redislocking.operation=acquire");

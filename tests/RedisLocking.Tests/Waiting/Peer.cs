@@ -10,7 +10,7 @@ namespace RedisLocking.Tests.Waiting;
 /// <summary>Simulates one of multiple competing processes, with a separate provider, metrics, and network proxy.</summary>
 internal sealed class Peer : IAsyncDisposable
 {
-    private static readonly TimeSpan Deadline = Patience.ForCall;
+    private static readonly TimeSpan Deadline = TestTimeouts.ServerCall;
 
     private static readonly RedisScript[] Scripts =
     [

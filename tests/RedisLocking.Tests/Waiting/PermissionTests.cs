@@ -51,13 +51,13 @@ public sealed class PermissionTests : IAsyncLifetime
         await _redis.AllowOnlyAsync(DocumentedPermissions.Line.Where(rule => !rule.StartsWith('&')));
         await using var a = Open();
         await using var b = Open();
-        var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Mutex("order:42").AcquireAsync(Long).AsTask();
         await WaitersAsync(1, waiting);
 
-        (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
     }
 
@@ -68,7 +68,7 @@ public sealed class PermissionTests : IAsyncLifetime
         await _redis.AllowOnlyAsync(DocumentedPermissions.Line.Where(rule => !rule.StartsWith('&')));
         await using var a = Open();
         await using var b = Open();
-        await using var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var waiting = b.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
         await WaitersAsync(1, waiting);
@@ -78,7 +78,7 @@ public sealed class PermissionTests : IAsyncLifetime
 
         (await CommandsAsync("subscribe", "rejected_calls")).ShouldBeInRange(1, 6);
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class PermissionTests : IAsyncLifetime
         await using var locks = Providers.Open(Server, options => options.ReplicaAcks = 1);
 
         foreach (var distributedLock in (IDistributedLock[])[locks.Mutex("order:42"), locks.ReadLock("catalog"), locks.Semaphore("smtp", 2)])
-            (await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithPatience())).Message.ShouldContain("0 of 1 replicas");
+            (await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithTestTimeout())).Message.ShouldContain("0 of 1 replicas");
 
         await ShouldHaveNoDeniedCommandsAsync();
     }
@@ -112,7 +112,7 @@ public sealed class PermissionTests : IAsyncLifetime
         {
             try
             {
-                await using var lease = await distributedLock.TryAcquireAsync().WithPatience();
+                await using var lease = await distributedLock.TryAcquireAsync().WithTestTimeout();
                 lease.ShouldNotBeNull();
             }
             catch (LockUnavailableException exception)
@@ -136,62 +136,62 @@ public sealed class PermissionTests : IAsyncLifetime
     /// </summary>
     private async Task ExerciseMutexAsync(RedisLockProvider a, RedisLockProvider b)
     {
-        var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await b.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
-        await b.Mutex("another").RunAsync((_, _) => Task.CompletedTask).WithPatience();
+        var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await b.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        await b.Mutex("another").RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var leaving = b.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
         await WaitersAsync(1, leaving);
         await InterruptSubscriptionsAsync();
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithTestTimeout());
         await WaitersAsync(0, Task.CompletedTask);
 
         var remote = b.Mutex("order:42").AcquireAsync(Long).AsTask();
         var local = b.Mutex("order:42").AcquireAsync(Long).AsTask();
         await WaitersAsync(1, remote);
-        await holder.ReleaseAsync().WithPatience();
-        await (await remote.WithPatience()).ReleaseAsync().WithPatience();
-        var lease = await local.WithPatience();
+        await holder.ReleaseAsync().WithTestTimeout();
+        await (await remote.WithTestTimeout()).ReleaseAsync().WithTestTimeout();
+        var lease = await local.WithTestTimeout();
 
         for (var renewal = 0; renewal < 2; renewal++)
             await UntilRenewedAsync();
 
         await Administrator.SendAsync("UNLINK", Key);
         await lease.UntilLostAsync(TimeSpan.FromSeconds(30));
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
     }
 
     /// <summary>Exercises readers of which one expires, a writer that waits for them, an election, and a semaphore that is requested as a mutex.</summary>
     private async Task ExerciseOtherKindsAsync(RedisLockProvider a, RedisLockProvider b)
     {
-        var reader = await a.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var dead = await b.ReadLock("catalog", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(1) }).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var reader = await a.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var dead = await b.ReadLock("catalog", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(1) }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await dead.UntilLostAsync(TimeSpan.FromSeconds(30));
         var writer = b.WriteLock("catalog").AcquireAsync(Long).AsTask();
         await Eventually.BecomesTrueAsync(async () => await CommandsAsync("zremrangebyscore", "calls") > 0, "the dead reader was removed");
-        await reader.ReleaseAsync().WithPatience();
-        await (await writer.WithPatience()).ReleaseAsync().WithPatience();
+        await reader.ReleaseAsync().WithTestTimeout();
+        await (await writer.WithTestTimeout()).ReleaseAsync().WithTestTimeout();
 
-        await using (await a.Election("billing").CampaignAsync("a").WithPatience())
-            (await b.Election("billing").GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("a");
+        await using (await a.Election("billing").CampaignAsync("a").WithTestTimeout())
+            (await b.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull().Value.ShouldBe("a");
 
-        await using var permit = await a.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithPatience();
-        (await Should.ThrowAsync<LockUnavailableException>(() => b.Mutex("smtp").TryAcquireAsync().WithPatience()))
+        await using var permit = await a.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await Should.ThrowAsync<LockUnavailableException>(() => b.Mutex("smtp").TryAcquireAsync().WithTestTimeout()))
             .Message.ShouldContain("is held as a semaphore");
-        await using var both = await b.AllOf(b.Semaphore("smtp", 2), b.Mutex("order:42")).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var both = await b.AllOf(b.Semaphore("smtp", 2), b.Mutex("order:42")).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     private static async Task ExerciseHandlesAsync(RedisLockProvider a, RedisLockProvider b)
     {
         foreach (var distributedLock in (IDistributedLock[])[a.Mutex("document:42"), a.ReadLock("catalog"), a.Semaphore("press", 2)])
         {
-            var handle = await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(Long).WithPatience();
+            var handle = await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(Long).WithTestTimeout();
             var detached = b.Attach(handle);
-            (await detached.RenewAsync().WithPatience()).ShouldBeTrue();
-            (await detached.CheckAsync().WithPatience()).ShouldNotBeNull();
+            (await detached.RenewAsync().WithTestTimeout()).ShouldBeTrue();
+            (await detached.CheckAsync().WithTestTimeout()).ShouldNotBeNull();
             (await b.Administration.ListAllAsync().ToArrayAsync()).ShouldContain(held => held.Name == distributedLock.Name);
-            (await b.Administration.ForceReleaseAsync(distributedLock.Name).WithPatience()).ShouldNotBeNull();
+            (await b.Administration.ForceReleaseAsync(distributedLock.Name).WithTestTimeout()).ShouldNotBeNull();
         }
     }
 
@@ -200,7 +200,7 @@ public sealed class PermissionTests : IAsyncLifetime
     {
         using var client = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
         await using var locks = new RedisLockProvider(client);
-        await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience()).ReleaseAsync().WithPatience();
+        await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).ReleaseAsync().WithTestTimeout();
         await Eventually.BecomesTrueAsync(
             async () => (await Administrator.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Items.Count > 1, "it has subscribed");
     }
@@ -235,7 +235,7 @@ public sealed class PermissionTests : IAsyncLifetime
             "the lease was renewed");
     }
 
-    private async Task ShouldHaveNoDeniedCommandsAsync() => (await _redis.RefusedAsync("locks:")).ShouldBeEmpty();
+    private async Task ShouldHaveNoDeniedCommandsAsync() => (await _redis.GetDenialsAsync("locks:")).ShouldBeEmpty();
 
     private Task WaitersAsync(int count, Task waiting) => Eventually.BecomesTrueAsync(
         async () =>
@@ -247,5 +247,5 @@ public sealed class PermissionTests : IAsyncLifetime
         $"{count} processes wait");
 
     private RedisLockProvider Open() =>
-        Providers.Open(Server, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromSeconds(5), Patience.ForCall));
+        Providers.Open(Server, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromSeconds(5), TestTimeouts.ServerCall));
 }

@@ -28,10 +28,10 @@ public sealed class PollScriptTests : IAsyncLifetime
     public PollScriptTests(RedisServerFixture redis)
     {
         _redis = redis;
-        _connection = RedisConnection.To(redis.Server.ConnectionString, _clock, NullLogger.Instance);
+        _connection = RedisConnection.Create(redis.Server.ConnectionString, _clock, NullLogger.Instance);
         _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
         var keySpace = new KeySpace(_prefix);
-        _store = new LockStore(MutexScripts.All, new ScriptRunner(_connection, keySpace, _clock), _host, Patience.ForCall);
+        _store = new LockStore(MutexScripts.All, new ScriptRunner(_connection, keySpace, _clock), _host, TestTimeouts.ServerCall);
         _keys = keySpace.ForLock("order:42");
     }
 
@@ -318,7 +318,7 @@ public sealed class PollScriptTests : IAsyncLifetime
     private static string Id(string process, int sequence) => $"v1/host/1/{process}/{sequence}";
 
     private Task<AcquireReply> PollAsync(string id, bool joins, int tokens = 1) =>
-        _store.PollAsync(_keys, id, Ttl, tokens, joins, _clock.Now + Patience.ForCall);
+        _store.PollAsync(_keys, id, Ttl, tokens, joins, _clock.Now + TestTimeouts.ServerCall);
 
     private Task<RedisReply> HoldAsync() => Server.CliAsync("SET", _keys.Lock, "v1/other/1/zzz/1", "PX", "60000");
 

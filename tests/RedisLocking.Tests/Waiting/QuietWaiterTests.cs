@@ -36,7 +36,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
 
         await held.DisposeAsync();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
     }
 
@@ -116,7 +116,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         await Server.CliAsync("PEXPIRE", Key, waiting.IsCompleted ? "60000" : "0");
         _time.Advance(TimeSpan.FromMilliseconds(210));
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
@@ -133,7 +133,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         await Server.CliAsync("PEXPIRE", Key, "0");
 
         _time.Advance(TimeSpan.FromSeconds(3.01));
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
@@ -152,7 +152,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         var mutex = other.Locks.Mutex("order:42");
         await (await (withAnother ? other.Locks.AllOf(mutex, other.Locks.Mutex("order:43")) : mutex).AcquireAsync(TimeSpan.Zero)).DisposeAsync();
 
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
         lease.FencingToken.ShouldBeGreaterThan(orphan.FencingToken);
     }
 
@@ -215,7 +215,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         await Server.CliAsync("DEL", Key);
         _time.Advance(TimeSpan.FromSeconds(1.01));
 
-        await using var lease = await last.WithPatience();
+        await using var lease = await last.WithTestTimeout();
         lease.ShouldNotBeNull();
     }
 
@@ -315,6 +315,6 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
             await Task.WhenAny(waiting, Task.Delay(TimeSpan.FromSeconds(3)));
         }
 
-        return await waiting.WithPatience();
+        return await waiting.WithTestTimeout();
     }
 }

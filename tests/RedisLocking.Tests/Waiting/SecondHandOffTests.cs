@@ -31,10 +31,10 @@ public sealed class SecondHandOffTests
         await between.DisposeAsync();
 
         await Eventually.BecomesTrueAsync(() => lease.Lost.IsCancellationRequested, "the holder was notified");
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         await using var last = await behind;
     }
 
     private static Task<ILockLease> AcquireAsync(Peer peer, string kind) =>
-        (kind == "mutex" ? peer.Locks.Mutex("order:42") : peer.Locks.WriteLock("order:42")).AcquireAsync(TimeSpan.FromMinutes(5)).WithPatience();
+        (kind == "mutex" ? peer.Locks.Mutex("order:42") : peer.Locks.WriteLock("order:42")).AcquireAsync(TimeSpan.FromMinutes(5)).WithTestTimeout();
 }

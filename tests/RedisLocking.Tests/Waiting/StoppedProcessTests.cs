@@ -18,7 +18,7 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         await using var a = await Peer.OpenAsync(server);
         await using var c = await Peer.OpenAsync(server);
         await using var stopped = await WorkerProcess.StartAsync(server);
-        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await stopped.SendAsync("acquire order:42 300000 30000");
         await server.UntilQueuedAsync(Key);
         var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
@@ -27,7 +27,7 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         stopped.Pause();
         var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
-        var lease = await next.WithPatience();
+        var lease = await next.WithTestTimeout();
         Print("served after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(5));
 
         stopped.Resume();
@@ -35,7 +35,7 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         await server.UntilQueuedAsync(Key);
         line.IsCompleted.ShouldBeFalse();
         lease.ThrowIfLost();
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         ParseToken(await line).ShouldBeGreaterThan(lease.FencingToken);
         await stopped.SendAsync("release");
         (await stopped.NextLineAsync()).ShouldBe("released true");
@@ -48,7 +48,7 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         await using var a = await Peer.OpenAsync(server);
         await using var c = await Peer.OpenAsync(server);
         await using var stopped = await WorkerProcess.StartAsync(server);
-        var leader = await a.Locks.Election("order:42").CampaignAsync("a").WithPatience();
+        var leader = await a.Locks.Election("order:42").CampaignAsync("a").WithTestTimeout();
         await stopped.SendAsync("campaign order:42 b 30000");
         await server.UntilQueuedAsync(Key);
         var next = c.Locks.Election("order:42").CampaignAsync("c").AsTask();
@@ -56,14 +56,14 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
 
         stopped.Pause();
         var startedAt = TimeProvider.System.GetTimestamp();
-        (await leader.ResignAsync().WithPatience()).ShouldBeTrue();
-        var successor = await next.WithPatience();
+        (await leader.ResignAsync().WithTestTimeout()).ShouldBeTrue();
+        var successor = await next.WithTestTimeout();
         Print("led after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(5));
 
         stopped.Resume();
         await server.UntilQueuedAsync(Key);
-        (await a.Locks.Election("order:42").GetLeaderAsync().WithPatience()).ShouldNotBeNull().Value.ShouldBe("c");
-        (await successor.ResignAsync().WithPatience()).ShouldBeTrue();
+        (await a.Locks.Election("order:42").GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull().Value.ShouldBe("c");
+        (await successor.ResignAsync().WithTestTimeout()).ShouldBeTrue();
         ParseToken(await stopped.NextLineAsync()).ShouldBeGreaterThan(successor.FencingToken);
     }
 
@@ -81,7 +81,7 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         await killed.KillAsync();
         var startedAt = TimeProvider.System.GetTimestamp();
 
-        await using var lease = await next.WithPatience();
+        await using var lease = await next.WithTestTimeout();
         Print("served after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(2 + 5));
         lease.FencingToken.ShouldBeGreaterThan(token);
     }
@@ -96,7 +96,7 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         var token = ParseToken(await stopped.NextLineAsync());
         stopped.Pause();
 
-        await using var lease = await c.Locks.Mutex("order:42").AcquireAsync(Long).WithPatience();
+        await using var lease = await c.Locks.Mutex("order:42").AcquireAsync(Long).WithTestTimeout();
         stopped.Resume();
 
         (await stopped.NextLineAsync()).ShouldBe("lost");

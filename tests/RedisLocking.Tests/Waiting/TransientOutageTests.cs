@@ -36,7 +36,7 @@ public sealed class TransientOutageTests : LostReplyTestBase
         else
             await Server.RestartAsync();
 
-        await waiting.WithPatience();
+        await waiting.WithTestTimeout();
         await Eventually.BecomesTrueAsync(async () => await Server.KeysAsync() is ["locks:token"], "no lock is left");
     }
 
@@ -46,19 +46,19 @@ public sealed class TransientOutageTests : LostReplyTestBase
     public async Task Waiter_keeps_its_queue_position_through_a_stall(string kind)
     {
         await using var locks = await OpenAsync();
-        var holder = await Peer.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await Peer.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
         var queueEntries = await Server.UntilQueuedAsync(Key);
 
         Server.Pause();
         await OutlastDeadlineAsync(locks);
-        await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAs(kind, "job").TryAcquireAsync().WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAs(kind, "job").TryAcquireAsync().WithTestTimeout());
         Server.Resume();
 
         await Server.UntilScriptRunAsync();
         (await Server.QueueEntriesAsync(Key)).ShouldBe(queueEntries);
         await holder.DisposeAsync();
-        await using var lease = await waiting.WithPatience();
+        await using var lease = await waiting.WithTestTimeout();
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class TransientOutageTests : LostReplyTestBase
         await Server.UntilQueuedAsync(Key);
         await Server.KillAsync();
 
-        await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(Deadline * 3).WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(Deadline * 3).WithTestTimeout());
 
         patient.IsCompleted.ShouldBeFalse();
     }
@@ -90,7 +90,7 @@ public sealed class TransientOutageTests : LostReplyTestBase
         else
             Server.Pause();
 
-        await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout());
         if (!isKilled)
             Server.Resume();
     }
@@ -101,8 +101,8 @@ public sealed class TransientOutageTests : LostReplyTestBase
         await Server.KillAsync();
         await using var locks = Providers.Open(Server, TolerateOutages);
 
-        await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").AcquireAsync(Ttl).WithPatience());
-        await Should.ThrowAsync<LockUnavailableException>(() => locks.AllOf("a", "b").AcquireAsync(Ttl).WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").AcquireAsync(Ttl).WithTestTimeout());
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.AllOf("a", "b").AcquireAsync(Ttl).WithTestTimeout());
     }
 
     [Fact]
@@ -118,10 +118,10 @@ public sealed class TransientOutageTests : LostReplyTestBase
         Array.ForEach(five.Servers[..3], server => server.Pause());
 
         var waiting = UseAsync(locks, "mutex");
-        await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(Deadline * 3).WithPatience());
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(Deadline * 3).WithTestTimeout());
         Array.ForEach(five.Servers[..3], server => server.Resume());
 
-        await waiting.WithPatience();
+        await waiting.WithTestTimeout();
     }
 
     private static void TolerateOutages(RedisLockOptions options) => (options.Ttl, options.OperationDeadline, options.MaxOutage) = (Ttl, Deadline, Ttl);
@@ -142,7 +142,7 @@ public sealed class TransientOutageTests : LostReplyTestBase
     private static async Task OutlastDeadlineAsync(RedisLockProvider locks)
     {
         for (var call = 0; call < 3; call++)
-            await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("other").TryAcquireAsync().WithPatience());
+            await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("other").TryAcquireAsync().WithTestTimeout());
     }
 
     private async Task<RedisLockProvider> OpenAsync(TimeSpan? maxOutage = null)

@@ -5,7 +5,7 @@ namespace RedisLocking.TestSupport;
 /// <summary>Polls for a condition that another thread, process, or server is expected to make true.</summary>
 public static class Eventually
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Waits until the condition is true.</summary>
     /// <param name="condition">The condition, which is checked every 10 ms.</param>
@@ -18,7 +18,7 @@ public static class Eventually
     /// <inheritdoc cref="BecomesTrueAsync(Func{bool}, string, TimeSpan?)"/>
     public static async Task BecomesTrueAsync(Func<Task<bool>> condition, string expectation, TimeSpan? within = null)
     {
-        var limit = within ?? Patience;
+        var limit = within ?? DefaultTimeout;
         var waited = Stopwatch.StartNew();
         while (!await condition())
         {

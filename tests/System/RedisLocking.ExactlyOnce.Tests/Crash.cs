@@ -18,7 +18,7 @@ public enum Follower
     Retry,
 
     /// <summary>A request for the same email address with another <c>Idempotency-Key</c>.</summary>
-    Rival,
+    Competitor,
 }
 
 /// <summary>
@@ -31,14 +31,14 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
         var outcome = await RunAsync(site, route);
 
         var user = outcome.Users.ShouldHaveSingleItem("There is exactly one user.");
-        var isOfVictim = user.StoredByProcess != site.Survivor.Process.Id;
+        var isStoredByVictim = user.StoredByProcess != site.Survivor.Process.Id;
         if (Fault == Fault.Killed || !site.IsBlockedByStop(Point))
-            isOfVictim.ShouldBe(Point == StopPoint.AfterCommit);
+            isStoredByVictim.ShouldBe(Point == StopPoint.AfterCommit);
 
-        var created = Answer.Created(user);
-        (outcome.Retry, outcome.Rival).ShouldBe(isOfVictim || Follower == Follower.Retry ? (created, Answer.Taken) : (Answer.Taken, created));
-        outcome.Next.ShouldBe(Follower == Follower.Retry ? outcome.Retry : outcome.Rival);
-        if (outcome.Late is { AsksForRetry: false } late)
+        var created = RegistrationResponse.Created(user);
+        (outcome.Retry, outcome.Competitor).ShouldBe(isStoredByVictim || Follower == Follower.Retry ? (created, RegistrationResponse.Taken) : (RegistrationResponse.Taken, created));
+        outcome.Next.ShouldBe(Follower == Follower.Retry ? outcome.Retry : outcome.Competitor);
+        if (outcome.Late is { IsRetryable: false } late)
             late.ShouldBe(outcome.Retry);
     }
 
@@ -47,7 +47,7 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
         var victim = await site.GetVictimAsync();
         var survivor = site.Survivor;
         var (first, late) = await victim.StopAtAsync(route, Point);
-        var rival = first.Rival();
+        var competitor = first.CreateCompetitor();
         if (Fault == Fault.Killed)
         {
             await victim.Process.KillAsync();
@@ -55,26 +55,26 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
         }
 
         await site.LocksEndedAsync();
-        var next = survivor.RegisterAsync(Follower == Follower.Retry ? first : rival);
+        var next = survivor.RegisterAsync(Follower == Follower.Retry ? first : competitor);
         if (Fault == Fault.Stopped)
         {
             await (site.IsBlockedByStop(Point) ? Eventually.BecomesTrueAsync(site.HasLocksAsync, "the next request has a lock") : next);
             victim.Process.Resume();
         }
 
-        var nextAnswer = await next;
-        var lateAnswer = Fault == Fault.Stopped ? await late : null;
+        var nextResponse = await next;
+        var lateResponse = Fault == Fault.Stopped ? await late : null;
 
         // An instance that has resumed must work again, and must return the stored response.
-        var retryAnswer = await (Fault == Fault.Stopped ? victim : survivor).RegisterAsync(first);
-        return new Outcome(nextAnswer, lateAnswer, retryAnswer, await survivor.RegisterAsync(rival), await survivor.FindUsersAsync(first));
+        var retryResponse = await (Fault == Fault.Stopped ? victim : survivor).RegisterAsync(first);
+        return new Outcome(nextResponse, lateResponse, retryResponse, await survivor.RegisterAsync(competitor), await survivor.FindUsersAsync(first));
     }
 
     /// <summary>Represents the results of one case.</summary>
     /// <param name="Next">The response to the first request that reached the other instance.</param>
     /// <param name="Late">The response of the paused instance after it resumed.</param>
     /// <param name="Retry">The response to a final retry.</param>
-    /// <param name="Rival">The response to the final competing request.</param>
+    /// <param name="Competitor">The response to the final competing request.</param>
     /// <param name="Users">The users with the email address.</param>
-    public sealed record Outcome(Answer Next, Answer? Late, Answer Retry, Answer Rival, User[] Users);
+    public sealed record Outcome(RegistrationResponse Next, RegistrationResponse? Late, RegistrationResponse Retry, RegistrationResponse Competitor, User[] Users);
 }

@@ -28,8 +28,8 @@ public abstract partial class FeatureChecks
         var forced = (await others.Administration.ForceReleaseAsync("job")).ShouldNotBeNull();
 
         forced.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
-        await lease.Lost.CancelledAsync();
-        (await wait.WithPatience()).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
+        await lease.Lost.WaitForCancellationAsync();
+        (await wait.WithTestTimeout()).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public abstract partial class FeatureChecks
         var second = await HoldingFlow.StartAsync(() => others.Mutex("b").AcquireAsync(TimeSpan.Zero));
 
         var victim = await Task.WhenAny(first.Start(() => locks.Mutex("b").AcquireAsync(LongDuration)), second.Start(() => others.Mutex("a").AcquireAsync(LongDuration)))
-            .WithPatience();
+            .WithTestTimeout();
 
         (await Should.ThrowAsync<LockDeadlockException>(victim)).Cycle.Count.ShouldBe(2);
     }

@@ -86,7 +86,7 @@ public abstract partial class FeatureChecks
     private async Task UseReplicasAsync() => _vendor = await servers.GetAsync(profile, withReplicas: true);
 
     private static async Task<string> GetUnavailableMessageAsync(RedisLockProvider locks, LockName name) =>
-        (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex(name).TryAcquireAsync().WithPatience())).Message;
+        (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex(name).TryAcquireAsync().WithTestTimeout())).Message;
 
     private static Task WaitUntilAcquiredAsync(RedisLockProvider locks, string expectedError) => Eventually.BecomesTrueAsync(
         async () =>

@@ -33,7 +33,7 @@ public abstract partial class FeatureChecks
         await first.ReleaseAsync();
 
         (await locks.Mutex("job").TryAcquireAsync()).ShouldBeNull();
-        (await wait.WithPatience()).FencingToken.ShouldBeGreaterThan(first.FencingToken);
+        (await wait.WithTestTimeout()).FencingToken.ShouldBeGreaterThan(first.FencingToken);
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public abstract partial class FeatureChecks
         await first.ReleaseAsync();
         await second.ReleaseAsync();
 
-        var writer = await wait.WithPatience();
+        var writer = await wait.WithTestTimeout();
         writer.FencingToken.ShouldBeGreaterThan(second.FencingToken);
         (await locks.ReadLock("catalog").TryAcquireAsync()).ShouldBeNull();
         var reader = await writer.DowngradeAsync();
@@ -90,7 +90,7 @@ public abstract partial class FeatureChecks
 
         await first.ReleaseAsync();
 
-        (await wait.WithPatience()).FencingToken.ShouldBeGreaterThan(second.FencingToken);
+        (await wait.WithTestTimeout()).FencingToken.ShouldBeGreaterThan(second.FencingToken);
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public abstract partial class FeatureChecks
     {
         var locks = OpenLocks();
         var others = OpenLocks();
-        var leadership = await locks.Election("billing").CampaignAsync("first").WithPatience();
+        var leadership = await locks.Election("billing").CampaignAsync("first").WithTestTimeout();
         await using var changes = others.Election("billing").ObserveAsync().GetAsyncEnumerator();
         (await NextAsync(changes)).Leader.ShouldNotBeNull().Value.ShouldBe("first");
 
@@ -163,7 +163,7 @@ public abstract partial class FeatureChecks
 
     private static async Task<T> NextAsync<T>(IAsyncEnumerator<T> items)
     {
-        (await items.MoveNextAsync().WithPatience()).ShouldBeTrue();
+        (await items.MoveNextAsync().WithTestTimeout()).ShouldBeTrue();
         return items.Current;
     }
 }

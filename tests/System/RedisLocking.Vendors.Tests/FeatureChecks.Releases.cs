@@ -56,7 +56,7 @@ public abstract partial class FeatureChecks
             (await others.Administration.FindAsync(kind.Name))
                 .ShouldNotBeNull().Holders.ShouldHaveSingleItem().ExpiresIn.ShouldNotBeNull().ShouldBeGreaterThan(LongDuration / 2);
             await others.Administration.ForceReleaseAsync(kind.Name);
-            await (await waiting.WithPatience()).DisposeAsync();
+            await (await waiting.WithTestTimeout()).DisposeAsync();
             (await kind.TryAcquireAsync()).ShouldBeNull();
         }
     }

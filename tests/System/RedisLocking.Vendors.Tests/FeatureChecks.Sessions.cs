@@ -37,6 +37,6 @@ public abstract partial class FeatureChecks
         var others = OpenLocks();
         foreach (var lease in leases)
             (await others.Mutex(lease.Name).AcquireAsync(LongDeadline)).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
-        await session.Lost.CancelledAsync();
+        await session.Lost.WaitForCancellationAsync();
     }
 }

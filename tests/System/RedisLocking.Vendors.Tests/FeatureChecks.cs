@@ -68,7 +68,7 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
     /// <summary>Starts waiting for a held lock, and returns the pending acquisition after it's queued in Redis.</summary>
     private static async Task<Task<ILockLease>> QueueAsync(RedisLockProvider locks, IDistributedLock heldLock)
     {
-        var wait = OutsideOfTheFlow.RunAsync(() => heldLock.AcquireAsync(LongDuration).AsTask());
+        var wait = SeparateAsyncFlow.RunAsync(() => heldLock.AcquireAsync(LongDuration).AsTask());
         await Eventually.BecomesTrueAsync(
             async () => wait.IsCompleted || await locks.Administration.FindAsync(heldLock.Name) is { Waiters: 1 },
             "the waiter is in the queue");

@@ -4,14 +4,14 @@ using Microsoft.AspNetCore.Http.Features;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>Buffers a response body in memory. A body that is too large, or an event stream, is forwarded to the client as it's written.</summary>
-internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeature inner, CapturedHead head, int maxBytes, Action? onStream) : Stream
+internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeature inner, CapturedResponseFeature head, int maxBytes, Action? onStream) : Stream
 {
-    private const string Events = "text/event-stream";
+    private const string EventStreamContentType = "text/event-stream";
 
-    private readonly MemoryStream _held = new();
+    private readonly MemoryStream _buffer = new();
 
     /// <summary>Gets a value indicating whether part of the response has been forwarded to the client.</summary>
-    public bool IsPassedOn { get; private set; }
+    public bool IsForwarded { get; private set; }
 
     /// <summary>Gets a value indicating whether the response is streamed to the client instead of buffered.</summary>
     public bool IsStream { get; private set; }
@@ -20,9 +20,9 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
     /// Gets a value indicating whether the client sees the end of the response only after the middleware returns. If a response has no length, the
     /// server sends its end after all middleware has run.
     /// </summary>
-    public bool HoldsEnd => !MustPassOn && !(response.ContentLength > maxBytes);
+    public bool DefersEnd => !MustForward && !(response.ContentLength > maxBytes);
 
-    public ReadOnlyMemory<byte> Held => _held.GetBuffer().AsMemory(0, (int)_held.Length);
+    public ReadOnlyMemory<byte> BufferedBytes => _buffer.GetBuffer().AsMemory(0, (int)_buffer.Length);
 
     public override bool CanRead => false;
 
@@ -38,19 +38,19 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
         set => throw new NotSupportedException();
     }
 
-    private bool MustPassOn => IsStream || _held.Length > maxBytes || response.ContentType?.StartsWith(Events, StringComparison.OrdinalIgnoreCase) is true;
+    private bool MustForward => IsStream || _buffer.Length > maxBytes || response.ContentType?.StartsWith(EventStreamContentType, StringComparison.OrdinalIgnoreCase) is true;
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (IsPassedOn)
+        if (IsForwarded)
         {
             await inner.Stream.WriteAsync(buffer, cancellationToken).ConfigureAwait(false);
             return;
         }
 
         await head.StartAsync().ConfigureAwait(false);
-        _held.Write(buffer.Span);
-        await PassOnIfNeededAsync(cancellationToken).ConfigureAwait(false);
+        _buffer.Write(buffer.Span);
+        await ForwardIfNeededAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
@@ -59,39 +59,39 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
     public override async Task FlushAsync(CancellationToken cancellationToken)
     {
         await head.StartAsync().ConfigureAwait(false);
-        await PassOnIfNeededAsync(cancellationToken).ConfigureAwait(false);
-        if (IsPassedOn)
+        await ForwardIfNeededAsync(cancellationToken).ConfigureAwait(false);
+        if (IsForwarded)
             await inner.Stream.FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Switches to streaming, so that each write reaches the client immediately.</summary>
-    public void BeginStream()
+    public void StartStreaming()
     {
         IsStream = true;
         onStream?.Invoke();
     }
 
     /// <summary>Forwards the buffered data if the response has turned out to be a stream or too large to store.</summary>
-    public async ValueTask PassOnIfNeededAsync(CancellationToken cancellationToken)
+    public async ValueTask ForwardIfNeededAsync(CancellationToken cancellationToken)
     {
-        if (IsPassedOn || !MustPassOn)
+        if (IsForwarded || !MustForward)
             return;
 
-        BeginStream(); // The callback throws if streaming isn't allowed.
-        IsPassedOn = true;
-        head.FixIfStarted();
-        await inner.Stream.WriteAsync(Held, cancellationToken).ConfigureAwait(false);
-        _held.SetLength(0);
+        StartStreaming(); // The callback throws if streaming isn't allowed.
+        IsForwarded = true;
+        head.FreezeIfStarted();
+        await inner.Stream.WriteAsync(BufferedBytes, cancellationToken).ConfigureAwait(false);
+        _buffer.SetLength(0);
     }
 
     // A synchronous write can't forward the buffered data. The next asynchronous call does that.
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         head.StartAsync().GetAwaiter().GetResult();
-        if (IsPassedOn)
+        if (IsForwarded)
             inner.Stream.Write(buffer);
         else
-            _held.Write(buffer);
+            _buffer.Write(buffer);
     }
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
@@ -99,7 +99,7 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
     public override void Flush()
     {
         head.StartAsync().GetAwaiter().GetResult();
-        if (IsPassedOn)
+        if (IsForwarded)
             inner.Stream.Flush();
     }
 

@@ -11,19 +11,19 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal sealed class CapturedResponse : StreamResponseBodyFeature
 {
     // These headers are specific to a connection or a point in time. The web server sets them for each response.
-    private static readonly HashSet<string> OfConnection = new(
+    private static readonly HashSet<string> ConnectionHeaders = new(
         ["Alt-Svc", "Connection", "Content-Length", "Date", "Keep-Alive", "Proxy-Connection", "Server", "Trailer", "Transfer-Encoding", "Upgrade"],
         StringComparer.OrdinalIgnoreCase);
 
     private readonly HttpContext _context;
     private readonly IHttpResponseBodyFeature _innerBody;
     private readonly IHttpResponseFeature _innerHead;
-    private readonly CapturedHead _head;
+    private readonly CapturedResponseFeature _head;
     private readonly CaptureStream _stream;
-    private readonly IReadOnlyDictionary<string, StringValues> _headersBefore;
-    private readonly int _statusBefore;
+    private readonly IReadOnlyDictionary<string, StringValues> _originalHeaders;
+    private readonly int _originalStatus;
 
-    private CapturedResponse(HttpContext context, IHttpResponseBodyFeature innerBody, IHttpResponseFeature innerHead, CapturedHead head, CaptureStream stream)
+    private CapturedResponse(HttpContext context, IHttpResponseBodyFeature innerBody, IHttpResponseFeature innerHead, CapturedResponseFeature head, CaptureStream stream)
         : base(stream, innerBody)
     {
         _context = context;
@@ -31,23 +31,23 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
         _innerHead = innerHead;
         _head = head;
         _stream = stream;
-        _statusBefore = innerHead.StatusCode;
-        _headersBefore = innerHead.Headers.Count == 0
+        _originalStatus = innerHead.StatusCode;
+        _originalHeaders = innerHead.Headers.Count == 0
             ? ReadOnlyDictionary<string, StringValues>.Empty
             : new Dictionary<string, StringValues>(innerHead.Headers, StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>Gets a value indicating whether part of the response has been forwarded to the client.</summary>
-    public bool IsPassedOn => _stream.IsPassedOn;
+    public bool IsForwarded => _stream.IsForwarded;
 
     /// <summary>Gets a value indicating whether the response is streamed to the client instead of buffered.</summary>
     public bool IsStream => _stream.IsStream;
 
-    /// <inheritdoc cref="CaptureStream.HoldsEnd"/>
-    public bool HoldsEnd => _stream.HoldsEnd;
+    /// <inheritdoc cref="CaptureStream.DefersEnd"/>
+    public bool DefersEnd => _stream.DefersEnd;
 
     /// <summary>Gets the status without headers or a body, which is all that is stored of a forwarded or truncated response.</summary>
-    public KeptAnswer WithoutBody => new(_innerHead.StatusCode, [], Body: null);
+    public StoredResponse WithoutBody => new(_innerHead.StatusCode, [], Body: null);
 
     /// <param name="context">The request.</param>
     /// <param name="maxBytes">The maximum size of a buffered body.</param>
@@ -55,12 +55,12 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
     /// A callback that is invoked, possibly multiple times, when the response turns out to be a stream or too large. If it throws, nothing is
     /// forwarded.
     /// </param>
-    /// <param name="fixesHead">Whether the first write freezes the status. If false, the status can change while the response is buffered.</param>
-    public static CapturedResponse Begin(HttpContext context, int maxBytes, Action? onStream = null, bool fixesHead = false)
+    /// <param name="freezesOnStart">Whether the first write freezes the status. If false, the status can change while the response is buffered.</param>
+    public static CapturedResponse Begin(HttpContext context, int maxBytes, Action? onStream = null, bool freezesOnStart = false)
     {
         var body = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
         var innerHead = context.Features.GetRequiredFeature<IHttpResponseFeature>();
-        var head = new CapturedHead(innerHead, fixesHead);
+        var head = new CapturedResponseFeature(innerHead, freezesOnStart);
         var captured = new CapturedResponse(context, body, innerHead, head, new CaptureStream(context.Response, body, head, maxBytes, onStream));
         context.Features.Set<IHttpResponseFeature>(head);
         context.Features.Set<IHttpResponseBodyFeature>(captured);
@@ -73,41 +73,41 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
         if (_context.GetEndpoint()?.Metadata.GetMetadata<ComponentTypeMetadata>() is not null)
             return;
 
-        _stream.BeginStream();
+        _stream.StartStreaming();
         base.DisableBuffering();
     }
 
     /// <summary>Returns the complete response after the endpoint has written it. The result has no body if the body was forwarded.</summary>
-    public async Task<KeptAnswer> EndAsync()
+    public async Task<StoredResponse> EndAsync()
     {
         await Writer.FlushAsync(CancellationToken.None).ConfigureAwait(false);
         await _head.StartAsync().ConfigureAwait(false);
-        await _stream.PassOnIfNeededAsync(CancellationToken.None).ConfigureAwait(false);
-        if (IsPassedOn)
+        await _stream.ForwardIfNeededAsync(CancellationToken.None).ConfigureAwait(false);
+        if (IsForwarded)
             return WithoutBody;
 
         // Skip headers that outer middleware set, because it also sets them for a replay. The content security policy is always stored, because its
         // nonce must match the one in the body.
         var headers = _innerHead.Headers.Where(header =>
             header.Key.StartsWith(HeaderNames.ContentSecurityPolicy, StringComparison.OrdinalIgnoreCase)
-            || (!OfConnection.Contains(header.Key) && !(_headersBefore.TryGetValue(header.Key, out var before) && before == header.Value)));
-        return new KeptAnswer(_innerHead.StatusCode, [.. headers], _stream.Held);
+            || (!ConnectionHeaders.Contains(header.Key) && !(_originalHeaders.TryGetValue(header.Key, out var before) && before == header.Value)));
+        return new StoredResponse(_innerHead.StatusCode, [.. headers], _stream.BufferedBytes);
     }
 
     /// <summary>Restores the original response features.</summary>
-    public void Leave()
+    public void RestoreFeatures()
     {
-        _head.PassOnCallbacks();
+        _head.TransferCallbacks();
         _context.Features.Set(_innerHead);
         _context.Features.Set(_innerBody);
     }
 
     /// <summary>Resets the status and headers that the endpoint set, so that a different response can be sent.</summary>
-    public void Undo()
+    public void ResetStatusAndHeaders()
     {
-        _innerHead.StatusCode = _statusBefore;
+        _innerHead.StatusCode = _originalStatus;
         _innerHead.Headers.Clear();
-        foreach (var (name, value) in _headersBefore)
+        foreach (var (name, value) in _originalHeaders)
             _innerHead.Headers[name] = value;
     }
 }

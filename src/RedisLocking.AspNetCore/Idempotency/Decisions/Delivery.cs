@@ -1,14 +1,14 @@
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>Specifies what the client of the first request receives.</summary>
-internal enum ClientReply : byte
+internal enum ClientResponse : byte
 {
     /// <summary>Nothing is sent, because the response was already forwarded to the client.</summary>
     Nothing,
-    Answer,
+    EndpointResponse,
 
     /// <summary>The endpoint's response. Outer middleware might commit later. If that commit fails, the stored response is withdrawn.</summary>
-    WithdrawableAnswer,
+    WithdrawableResponse,
 
     /// <summary>Status code 410, which a duplicate request would also receive.</summary>
     Gone,
@@ -21,13 +21,13 @@ internal enum ClientReply : byte
 }
 
 /// <summary>Specifies why the client doesn't receive the endpoint's response. Used for logging.</summary>
-internal enum AnswerProblem : byte
+internal enum ResponseProblem : byte
 {
     None,
     Outage,
     Outdated,
     Aborted,
-    CutOff,
+    Truncated,
 }
 
 /// <summary>Describes how the first request with an idempotency key is completed.</summary>
@@ -38,7 +38,7 @@ internal enum AnswerProblem : byte
 /// Whether the key's lock is released before the response is sent. That isn't necessary for a stored response, which a duplicate request can read
 /// while the lock is held.
 /// </param>
-/// <param name="IsBesideCommit">
+/// <param name="IsStoredAfterCommit">
 /// Whether the response is stored after a message's commit, so that a crash between the two would let the work run again.
 /// </param>
-internal readonly record struct Delivery(ClientReply Reply, string Result, AnswerProblem Problem, bool AwaitsRelease, bool IsBesideCommit);
+internal readonly record struct Delivery(ClientResponse Reply, string Result, ResponseProblem Problem, bool AwaitsRelease, bool IsStoredAfterCommit);

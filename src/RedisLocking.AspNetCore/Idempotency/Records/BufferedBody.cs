@@ -29,11 +29,11 @@ internal sealed class BufferedBody
     }
 
     /// <summary>Enables buffering for the request, unless other middleware has already done so.</summary>
-    /// <exception cref="UnusableRequestException">The <c>Content-Length</c> exceeds the limit.</exception>
+    /// <exception cref="InvalidRequestException">The <c>Content-Length</c> exceeds the limit.</exception>
     public static BufferedBody Create(HttpRequest request, int maxBytes)
     {
         if (request.ContentLength > maxBytes)
-            throw BodyBytes.TooLarge(maxBytes);
+            throw BodyBytes.CreateTooLargeException(maxBytes);
 
         request.EnableBuffering(GetMemoryThreshold(request.ContentLength, maxBytes));
         return new BufferedBody(request.Body, maxBytes, request.HttpContext.RequestAborted);
@@ -47,21 +47,21 @@ internal sealed class BufferedBody
     }
 
     /// <summary>Reads the next block, and returns 0 at the end of the body.</summary>
-    /// <exception cref="UnusableRequestException">The body exceeds the limit.</exception>
+    /// <exception cref="InvalidRequestException">The body exceeds the limit.</exception>
     public async ValueTask<int> ReadAsync(Memory<byte> buffer)
     {
         var cancellationToken = _length is null ? _requestAborted : CancellationToken.None;
         var read = await _stream.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
         var total = _stream.Position - _start;
         if (total > _maxBytes)
-            throw BodyBytes.TooLarge(_maxBytes);
+            throw BodyBytes.CreateTooLargeException(_maxBytes);
         if (read == 0)
             _length = (int)total;
         return read;
     }
 
     /// <summary>Receives the whole body if necessary, and returns its length.</summary>
-    /// <exception cref="UnusableRequestException">The body exceeds the limit.</exception>
+    /// <exception cref="InvalidRequestException">The body exceeds the limit.</exception>
     public async ValueTask<int> GetLengthAsync()
     {
         if (_length is { } knownLength)
@@ -74,7 +74,7 @@ internal sealed class BufferedBody
     }
 
     /// <summary>Copies the whole body into memory, for a format that can't be hashed sequentially.</summary>
-    /// <exception cref="UnusableRequestException">The body exceeds the limit.</exception>
+    /// <exception cref="InvalidRequestException">The body exceeds the limit.</exception>
     public async ValueTask<byte[]> ToArrayAsync()
     {
         var bytes = new byte[await GetLengthAsync().ConfigureAwait(false)];

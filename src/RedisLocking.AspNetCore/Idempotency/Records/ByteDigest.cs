@@ -18,7 +18,7 @@ internal static class ByteDigest
         digest.AppendData(address);
 
         // A client that rebuilds a multipart form chooses a new boundary, so the boundary is excluded from the digest.
-        var boundary = ContentDigest.BoundaryOf(request) is { } name ? Encoding.ASCII.GetBytes("--" + name) : [];
+        var boundary = ContentDigest.FindBoundary(request) is { } name ? Encoding.ASCII.GetBytes("--" + name) : [];
         using var block = new RentedBlock(reservedBytes: boundary.Length);
         var pending = 0;
         body.Rewind();

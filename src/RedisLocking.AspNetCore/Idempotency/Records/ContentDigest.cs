@@ -41,7 +41,7 @@ internal sealed class ContentDigest
     }
 
     /// <summary>Returns the multipart boundary, or null if the body isn't multipart.</summary>
-    public static string? BoundaryOf(HttpRequest request) =>
+    public static string? FindBoundary(HttpRequest request) =>
         request.ContentType?.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase) is true
         && MediaTypeHeaderValue.TryParse(request.ContentType, out var type)
             ? HeaderUtilities.RemoveQuotes(type.Boundary).ToString()
@@ -77,7 +77,7 @@ internal sealed class ContentDigest
 
     private async ValueTask<bool> TryAddBodyAsync(HttpRequest request, BufferedBody body, string tokenField)
     {
-        if (BoundaryOf(request) is { } boundary)
+        if (FindBoundary(request) is { } boundary)
             return await TryAddSectionsAsync(boundary, body, tokenField).ConfigureAwait(false);
         if (FormBody.IsForm(request))
             return TryAddForm(await body.ToArrayAsync().ConfigureAwait(false), tokenField);

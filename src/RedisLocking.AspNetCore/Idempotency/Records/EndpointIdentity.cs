@@ -21,32 +21,32 @@ internal sealed class EndpointIdentity
     /// </param>
     public EndpointIdentity(string application, Endpoint endpoint, IEnumerable<Endpoint> all)
     {
-        var route = EndpointLocks.Route(endpoint);
-        var twins = all.Where(other => EndpointLocks.Route(other) == route && ShareMethod(endpoint, other)).ToLookup(Describe, StringComparer.Ordinal);
+        var route = EndpointLocks.GetRawRoute(endpoint);
+        var twins = all.Where(other => EndpointLocks.GetRawRoute(other) == route && ShareMethod(endpoint, other)).ToLookup(Describe, StringComparer.Ordinal);
         _application = application;
-        _name = NameOf(endpoint);
-        _twins = [.. twins.SelectMany(static described => described).Select(NameOf).Where(name => name != _name)];
-        Place = _twins.Count == 0 ? application : $"{application} {_name}";
+        _name = GetName(endpoint);
+        _twins = [.. twins.SelectMany(static described => described).Select(GetName).Where(name => name != _name)];
+        RecordScope = _twins.Count == 0 ? application : $"{application} {_name}";
         HasLookalike = twins[Describe(endpoint)].Skip(1).Any();
 
         // Twins with the same description are distinguished only by their order, and only if they have different handlers.
-        string NameOf(Endpoint one) =>
-            $"{Describe(one)} {Math.Max(0, twins[Describe(one)].Select(HandlerOf).Distinct().ToList().IndexOf(HandlerOf(one)))}";
+        string GetName(Endpoint candidate) =>
+            $"{Describe(candidate)} {Math.Max(0, twins[Describe(candidate)].Select(FindHandler).Distinct().ToList().IndexOf(FindHandler(candidate)))}";
     }
 
     /// <summary>Gets the part of a record name that is specific to this endpoint. If there are no twins, renaming the handler doesn't change it.</summary>
-    public string Place { get; }
+    public string RecordScope { get; }
 
     /// <summary>Gets a value indicating whether a twin has the same names, hosts, and content types, such as a lambda for another API version.</summary>
     public bool HasLookalike { get; }
 
-    public AnswerOrigin OriginOf(string content) => new(_application, _name, content);
+    public ResponseOrigin CreateOrigin(string content) => new(_application, _name, content);
 
     /// <summary>
     /// Returns whether a twin produced the stored response. An unknown name is assumed to be this endpoint's name before a deployment, so that a
     /// duplicate request doesn't run again.
     /// </summary>
-    public bool IsTwin(AnswerOrigin origin) => origin.Application != _application || _twins.Contains(origin.Endpoint);
+    public bool IsTwin(ResponseOrigin origin) => origin.Application != _application || _twins.Contains(origin.Endpoint);
 
     private static string Describe(Endpoint endpoint) => string.Join(' ', [
         endpoint.DisplayName,
@@ -55,12 +55,12 @@ internal sealed class EndpointIdentity
         .. endpoint.Metadata.GetMetadata<IHostMetadata>()?.Hosts ?? [],
         .. endpoint.Metadata.GetMetadata<IAcceptsMetadata>()?.ContentTypes ?? []]);
 
-    private static MethodInfo? HandlerOf(Endpoint endpoint) =>
+    private static MethodInfo? FindHandler(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<MethodInfo>() ?? endpoint.Metadata.GetMetadata<ControllerActionDescriptor>()?.MethodInfo;
 
-    private static bool ShareMethod(Endpoint one, Endpoint other) =>
-        MethodsOf(one) is not [_, ..] methods || MethodsOf(other) is not [_, ..] others
+    private static bool ShareMethod(Endpoint candidate, Endpoint other) =>
+        GetHttpMethods(candidate) is not [_, ..] methods || GetHttpMethods(other) is not [_, ..] others
         || methods.Intersect(others, StringComparer.OrdinalIgnoreCase).Any();
 
-    private static IReadOnlyList<string>? MethodsOf(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods;
+    private static IReadOnlyList<string>? GetHttpMethods(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods;
 }

@@ -9,16 +9,16 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <param name="Caller">The caller to which the key belongs.</param>
 /// <param name="Identity">The identity of the endpoint.</param>
 /// <param name="Shared">The record for the caller, HTTP method, route, and key. Its name is also the name of the request's lock.</param>
-/// <param name="Own">The record that is additionally scoped to the application and the endpoint.</param>
-internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identity, RecordAddress Shared, RecordAddress Own)
+/// <param name="Scoped">The record that is additionally scoped to the application and the endpoint.</param>
+internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identity, RecordAddress Shared, RecordAddress Scoped)
 {
     /// <summary>Gets the origin that is stored with the response to this request.</summary>
-    public AnswerOrigin Origin { get; } = Identity.OriginOf(Convert.ToBase64String(Own.Content));
+    public ResponseOrigin Origin { get; } = Identity.CreateOrigin(Convert.ToBase64String(Scoped.Content));
 
     /// <summary>Gets a value indicating whether only the browser that sent the request can receive its stored response.</summary>
-    public bool IsOfOneBrowser { get; private init; }
+    public bool IsScopedToBrowser { get; private init; }
 
-    /// <exception cref="UnusableRequestException">The body is larger than the policy allows.</exception>
+    /// <exception cref="InvalidRequestException">The body is larger than the policy allows.</exception>
     /// <exception cref="InvalidOperationException">Other middleware has already read the form and consumed the body.</exception>
     public static async ValueTask<IdempotentRequest> ReadAsync(
         HttpContext context, IdempotentEndpoint endpoint, string caller, string clientKey, AntiforgeryOptions antiforgery)
@@ -46,15 +46,15 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
         }
 
         var shared = new RecordKey($"endpoint {parts}");
-        var own = new RecordKey($"own {identity.Place.Length}:{identity.Place}{parts}");
+        var scopedKey = new RecordKey($"own {identity.RecordScope.Length}:{identity.RecordScope}{parts}");
 
         // Both digests use the shared key, so that the digest in an origin remains valid if the endpoint is renamed.
         var bytes = await ByteDigest.ComputeAsync(request, shared, body).ConfigureAwait(false);
         var content = await ContentDigest.ComputeAsync(request, shared, body, antiforgery.FormFieldName).ConfigureAwait(false);
         body.Rewind();
-        return new IdempotentRequest(caller, identity, new RecordAddress(shared, bytes), new RecordAddress(own, content))
+        return new IdempotentRequest(caller, identity, new RecordAddress(shared, bytes), new RecordAddress(scopedKey, content))
         {
-            IsOfOneBrowser = !string.IsNullOrEmpty(browser),
+            IsScopedToBrowser = !string.IsNullOrEmpty(browser),
         };
     }
 

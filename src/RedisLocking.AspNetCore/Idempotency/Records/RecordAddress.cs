@@ -5,20 +5,20 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>Identifies a record in the idempotency store, and contains the digest that the record has if it belongs to this request.</summary>
 internal sealed class RecordAddress(RecordKey key, byte[] content)
 {
-    public LockName Name { get; } = new("idempotency:" + key.Place);
+    public LockName Name { get; } = new("idempotency:" + key.RecordName);
 
     /// <summary>Gets the digest of the request's path, query, and body.</summary>
     public byte[] Content => content;
 
-    public AnswerToKeep ToKeep(KeptAnswer answer, FencingToken token, TimeSpan keepFor) => new(Name, token, content, key.Encrypt(answer.Write()), keepFor);
+    public AnswerToKeep CreateRecord(StoredResponse response, FencingToken token, TimeSpan keepFor) => new(Name, token, content, key.Encrypt(response.Serialize()), keepFor);
 
     /// <summary>Returns the stored response, or null if there's no record or the record has no response.</summary>
     /// <exception cref="InvalidDataException">The response has an unknown format, or wasn't encrypted with this key.</exception>
-    public KeptAnswer? ReadAnswer(AnswerRecord? record)
+    public StoredResponse? ReadResponse(AnswerRecord? record)
     {
         try
         {
-            return record?.Answer is { } stored ? KeptAnswer.Read(key.Decrypt(stored.Span)) : null;
+            return record?.Answer is { } stored ? StoredResponse.Deserialize(key.Decrypt(stored.Span)) : null;
         }
         catch (CryptographicException failure)
         {

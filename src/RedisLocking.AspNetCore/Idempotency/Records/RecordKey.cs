@@ -12,42 +12,42 @@ internal sealed class RecordKey
     private const int NonceSize = 12;
     private const int TagSize = 16;
 
-    private readonly byte[] _whole;
+    private readonly byte[] _keyMaterial;
 
-    /// <param name="whole">The client's key combined with everything that scopes it. Different requests must produce different strings.</param>
-    public RecordKey(string whole)
+    /// <param name="keyMaterial">The client's key combined with everything that scopes it. Different requests must produce different strings.</param>
+    public RecordKey(string keyMaterial)
     {
-        _whole = Encoding.UTF8.GetBytes(whole);
-        Place = Convert.ToHexStringLower(HKDF.DeriveKey(HashAlgorithmName.SHA256, _whole, outputLength: 16, info: "place"u8.ToArray()));
+        _keyMaterial = Encoding.UTF8.GetBytes(keyMaterial);
+        RecordName = Convert.ToHexStringLower(HKDF.DeriveKey(HashAlgorithmName.SHA256, _keyMaterial, outputLength: 16, info: "place"u8.ToArray()));
     }
 
     /// <summary>Gets the name of the record, which consists of 32 hexadecimal digits.</summary>
-    public string Place { get; }
+    public string RecordName { get; }
 
     // Derived on first use, because a record without a response doesn't need it.
-    private byte[] Secret => field ??= HKDF.DeriveKey(HashAlgorithmName.SHA256, _whole, outputLength: 32, info: "secret"u8.ToArray());
+    private byte[] Secret => field ??= HKDF.DeriveKey(HashAlgorithmName.SHA256, _keyMaterial, outputLength: 32, info: "secret"u8.ToArray());
 
     /// <summary>Creates a keyed hash for the request's content, which only a caller with the same key can compute.</summary>
     public IncrementalHash CreateDigest() => IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, Secret);
 
-    public byte[] Encrypt(ReadOnlySpan<byte> plain)
+    public byte[] Encrypt(ReadOnlySpan<byte> plaintext)
     {
-        var sealedText = new byte[NonceSize + TagSize + plain.Length];
-        var nonce = sealedText.AsSpan(0, NonceSize);
+        var encrypted = new byte[NonceSize + TagSize + plaintext.Length];
+        var nonce = encrypted.AsSpan(0, NonceSize);
         RandomNumberGenerator.Fill(nonce);
         using var cipher = new AesGcm(Secret, TagSize);
-        cipher.Encrypt(nonce, plain, sealedText.AsSpan(NonceSize + TagSize), sealedText.AsSpan(NonceSize, TagSize));
-        return sealedText;
+        cipher.Encrypt(nonce, plaintext, encrypted.AsSpan(NonceSize + TagSize), encrypted.AsSpan(NonceSize, TagSize));
+        return encrypted;
     }
 
     /// <exception cref="CryptographicException">The data wasn't encrypted with this key.</exception>
-    public byte[] Decrypt(ReadOnlySpan<byte> sealedText)
+    public byte[] Decrypt(ReadOnlySpan<byte> encrypted)
     {
-        if (sealedText.Length < NonceSize + TagSize)
+        if (encrypted.Length < NonceSize + TagSize)
             throw new CryptographicException("The record is too short.");
-        var plain = new byte[sealedText.Length - NonceSize - TagSize];
+        var plaintext = new byte[encrypted.Length - NonceSize - TagSize];
         using var cipher = new AesGcm(Secret, TagSize);
-        cipher.Decrypt(sealedText[..NonceSize], sealedText[(NonceSize + TagSize)..], sealedText.Slice(NonceSize, TagSize), plain);
-        return plain;
+        cipher.Decrypt(encrypted[..NonceSize], encrypted[(NonceSize + TagSize)..], encrypted.Slice(NonceSize, TagSize), plaintext);
+        return plaintext;
     }
 }

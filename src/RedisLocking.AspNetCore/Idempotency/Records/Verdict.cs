@@ -7,7 +7,7 @@ internal abstract record Verdict
     public sealed record Run(RecordAddress Record) : Verdict;
 
     /// <summary>A previous request stored the specified response.</summary>
-    public sealed record Replay(KeptAnswer Answer) : Verdict;
+    public sealed record Replay(StoredResponse Response) : Verdict;
 
     /// <summary>Another request with the key is running.</summary>
     public sealed record Busy : Verdict;

@@ -10,12 +10,12 @@ namespace RedisLocking.AspNetCore.Values;
 /// <param name="keys">Its keys in the form, the route, or the query string. Empty for a property of a JSON body.</param>
 internal sealed class BoundInput(HandlerInput input, Binding binding, string[] keys)
 {
-    private readonly object? _default = DefaultOf(input.Type);
+    private readonly object? _default = GetDefault(input.Type);
 
     /// <summary>Whether the input is a top-level value rather than a property of a model.</summary>
     public bool IsParameter => keys is [_];
 
-    public bool IsAmong(BoundArguments arguments) => input.PageHandler is null || input.PageHandler == arguments.PageHandler;
+    public bool AppliesTo(BoundArguments arguments) => input.PageHandler is null || input.PageHandler == arguments.PageHandler;
 
     /// <summary>Gets the text of the value, or of each element of a list. The result is empty if the handler receives no value.</summary>
     /// <param name="arguments">The arguments.</param>
@@ -35,17 +35,17 @@ internal sealed class BoundInput(HandlerInput input, Binding binding, string[] k
 
     private string? GetText(object value)
     {
-        var text = binding.TextOfBound(value);
+        var text = binding.GetBoundText(value);
         return string.IsNullOrWhiteSpace(text) ? null : text;
     }
 
     [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "A value type needs no constructor.")]
-    private static object? DefaultOf(Type type) =>
+    private static object? GetDefault(Type type) =>
         type.IsValueType && Nullable.GetUnderlyingType(type) is null ? RuntimeHelpers.GetUninitializedObject(type) : null;
 
     // Returns null if the model state can't show whether the value was sent.
     private bool? WasFound(BoundArguments arguments) =>
-        keys is [] || arguments.ModelState is not { } found ? null : keys.Any(key => found[key] is { AttemptedValue: [_, ..], Errors: [] });
+        keys is [] || arguments.ModelState is not { } modelState ? null : keys.Any(key => modelState[key] is { AttemptedValue: [_, ..], Errors: [] });
 
     private object? TryRead(BoundArguments arguments)
     {
@@ -53,7 +53,7 @@ internal sealed class BoundInput(HandlerInput input, Binding binding, string[] k
         {
             return input.Read!(arguments);
         }
-        catch (Exception incomplete) when (incomplete is not OutOfMemoryException)
+        catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             return null; // An application's getter can throw for a model that isn't validated yet.
         }

@@ -18,7 +18,7 @@ namespace RedisLocking.AspNetCore.Values;
 /// <summary>Determines where and how the handler of an endpoint receives the value of a placeholder.</summary>
 internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider services)
 {
-    private static readonly string[] SourcesOfMvc = ["form", "route", "query"];
+    private static readonly string[] MvcSources = ["form", "route", "query"];
 
     private readonly HandlerInput[] _inputs = GetInputs(endpoint, services);
 
@@ -28,7 +28,7 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         get
         {
             if (IsMvc)
-                return Options<JsonOptions>().JsonSerializerOptions;
+                return GetOptions<JsonOptions>().JsonSerializerOptions;
 
             var fastEndpointsOptions = IsFastEndpoint ? FastEndpoint.FindJsonOptions(services) : null;
             return fastEndpointsOptions ?? MinimalJson;
@@ -41,9 +41,9 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
     {
         get
         {
-            if (endpoint.Metadata.GetMetadata<LockOfRequest>() is not { Request: var request })
+            if (endpoint.Metadata.GetMetadata<RequestClassLockMetadata>() is not { Request: var request })
                 return null;
-            if (endpoint.Metadata.GetMetadata<ShowsArguments>() is null)
+            if (endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is null)
                 throw new FormatException($"The properties of {request.Name} cannot be read here. Put [Locked] on the endpoint class instead.");
             return request;
         }
@@ -55,22 +55,22 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
     public bool IsMvc { get; } = endpoint.Metadata.GetMetadata<ActionDescriptor>() is not null;
 
     /// <summary>Whether MVC filters run after the values are first read, and before they're checked.</summary>
-    public bool IsCheckedAfterMvcFilters => IsMvc && endpoint.Metadata.GetMetadata<ShowsArguments>() is not null;
+    public bool IsCheckedAfterMvcFilters => IsMvc && endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is not null;
 
-    public LockingOptions Locking => Options<LockingOptions>();
+    public LockingOptions Locking => GetOptions<LockingOptions>();
 
-    private bool IsFastEndpoint => FastEndpoint.Of(endpoint) is not null;
+    private bool IsFastEndpoint => FastEndpoint.Find(endpoint) is not null;
 
-    private JsonSerializerOptions MinimalJson => Options<MinimalJsonOptions>().SerializerOptions;
+    private JsonSerializerOptions MinimalJson => GetOptions<MinimalJsonOptions>().SerializerOptions;
 
     /// <summary>Determines whether the route or an input of the handler might contain the value of the placeholder.</summary>
     /// <remarks>A placeholder with another explicit source, such as the query string, a header, or a claim, is valid even if only the lock reads it.</remarks>
-    public bool MayHave(LockPlaceholder placeholder) => placeholder.Source switch
+    public bool MayProvide(LockPlaceholder placeholder) => placeholder.Source switch
     {
         // A plain RequestDelegate, such as one that a framework maps in a locked group, has no declared inputs to compare.
         _ when !IsMvc && _inputs.Length == 0 && endpoint.Metadata.GetMetadata<MethodInfo>()?.GetParameters() is not [] => true,
-        null => LockedClass is not null || MayBeInRoute(placeholder.Path) || Takes("route", placeholder.Path) || Takes("query", placeholder.Path),
-        "form" => Takes("form", placeholder.Path),
+        null => LockedClass is not null || MayBeInRoute(placeholder.Path) || HasInput("route", placeholder.Path) || HasInput("query", placeholder.Path),
+        "form" => HasInput("form", placeholder.Path),
         "body" => _inputs.Any(static input => input.Source is "body") && FindInBody(placeholder.Path).Binding != Binding.NotInModel,
         _ => true,
     };
@@ -83,7 +83,7 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         if (Array.Find(_inputs, static input => input is { Source: "body", HasCustomBinder: false }) is not { } body)
             return HandlerValue.Unknown;
 
-        var isOtherSerializer = IsMvc && !Options<MvcOptions>().InputFormatters.OfType<SystemTextJsonInputFormatter>().Any();
+        var isOtherSerializer = IsMvc && !GetOptions<MvcOptions>().InputFormatters.OfType<SystemTextJsonInputFormatter>().Any();
         var found = new JsonBindings(Json, isOtherSerializer).Find(body, path);
         if (!IsFastEndpoint || found.Binding == Binding.NotInModel)
             return found;
@@ -91,8 +91,8 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         // The predicted value is also part of stored idempotency keys, so it must not change. The FastEndpoints converters therefore apply only to
         // the bound value.
         var accepted = new HandlerInput("", endpoint.Metadata.GetMetadata<IAcceptsMetadata>()?.RequestType ?? typeof(object), "body");
-        var guess = new JsonBindings(MinimalJson, isOtherSerializer: false).Find(accepted, path).Binding;
-        return found with { Binding = guess == Binding.NotInModel ? null : guess };
+        var prediction = new JsonBindings(MinimalJson, isOtherSerializer: false).Find(accepted, path).Binding;
+        return found with { Binding = prediction == Binding.NotInModel ? null : prediction };
     }
 
     /// <param name="key">The name of the value.</param>
@@ -104,7 +104,7 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         [
             .. from match in matches
                where match.Input.Read is not null
-               let binding = Binding.Of(TypeOf(match.Input), FindParser(TypeOf(match.Input)))
+               let binding = Binding.Create(GetValueType(match.Input), FindParser(GetValueType(match.Input)))
                where binding is not null
                orderby match.Keys.Length
                select new BoundInput(match.Input, binding, match.Keys),
@@ -112,28 +112,28 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
         matches.RemoveAll(static match => match.Input.HasCustomBinder);
         if (matches.Count == 0)
-            return new HandlerValue(sources.Contains("route") ? FindByConstraint(key) : null, Places: [], bound);
+            return new HandlerValue(sources.Contains("route") ? FindByConstraint(key) : null, Locations: [], bound);
 
         // If a parameter has the name, a model property with that name is an unrelated value. Only a parameter has a single key.
         if (matches.Exists(static match => match.Keys is [_]))
             matches.RemoveAll(static match => match.Keys is not [_]);
 
         // The handlers of a page can declare different types. Prefer one that parses the value.
-        var found = matches.ConvertAll(match => Guess(match.Input, match.Keys));
-        return (found.Find(static one => one.Binding is { Parses: true }) ?? found[0]) with { Bound = bound };
+        var found = matches.ConvertAll(match => Predict(match.Input, match.Keys));
+        return (found.Find(static candidate => candidate.Binding is { HasParser: true }) ?? found[0]) with { Bound = bound };
     }
 
     private static HandlerInput[] GetInputs(Endpoint endpoint, IServiceProvider services)
     {
-        var inputs = HandlerInputs.Of(endpoint, services);
-        if (endpoint.Metadata.GetMetadata<ShowsArguments>() is not null)
+        var inputs = HandlerInputs.Find(endpoint, services);
+        if (endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is not null)
             return [.. inputs];
 
         // Without the check after model binding, the bound values can't be read.
         return [.. inputs.Select(static input => input with { Read = null })];
     }
 
-    private bool Takes(string source, string key) => _inputs.Any(input => input.Find(source, key) is not null);
+    private bool HasInput(string source, string key) => _inputs.Any(input => input.Find(source, key) is not null);
 
     // With UseMvc, the route of an action is known only if it's an attribute route.
     private bool MayBeInRoute(string name) =>
@@ -142,9 +142,9 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
                 || template.Replace("*", "", StringComparison.Ordinal).Contains('{' + name, StringComparison.OrdinalIgnoreCase)
             : IsInRoute(name);
 
-    private static Type TypeOf(HandlerInput input) => Nullable.GetUnderlyingType(input.Type) ?? input.Type;
+    private static Type GetValueType(HandlerInput input) => Nullable.GetUnderlyingType(input.Type) ?? input.Type;
 
-    private static Type? TypeOf(string? constraint) => constraint?.Split('(')[0].ToUpperInvariant() switch
+    private static Type? GetValueType(string? constraint) => constraint?.Split('(')[0].ToUpperInvariant() switch
     {
         "INT" or "LONG" or "MIN" or "MAX" or "RANGE" => typeof(long),
         "DECIMAL" => typeof(decimal),
@@ -156,25 +156,25 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         _ => null,
     };
 
-    private Func<SentText, object?>? FindParser(Type type) => IsMvc ? TextParsers.FindOfMvc(type) : TextParsers.Find(type);
+    private Func<RawValue, object?>? FindParser(Type type) => IsMvc ? TextParsers.FindForMvc(type) : TextParsers.Find(type);
 
-    private static Binding? OfText(Type type, Func<SentText, object?>? parser)
+    private static Binding? CreateTextBinding(Type type, Func<RawValue, object?>? parser)
     {
         if (type == typeof(string))
-            return Binding.AsSent;
-        return parser is null ? null : Binding.Of(type, parser);
+            return Binding.Verbatim;
+        return parser is null ? null : Binding.Create(type, parser);
     }
 
-    private HandlerValue Guess(HandlerInput input, string[] keys)
+    private HandlerValue Predict(HandlerInput input, string[] keys)
     {
-        var binding = OfText(TypeOf(input), FindParser(TypeOf(input)));
+        var binding = CreateTextBinding(GetValueType(input), FindParser(GetValueType(input)));
         if (!IsMvc)
-            return new(binding, input.Source is "query" ? [new ValuePlace("query", keys[^1])] : [], Bound: []);
+            return new(binding, input.Source is "query" ? [new ValueLocation("query", keys[^1])] : [], Bound: []);
 
-        var places = from key in input.Source is "header" ? [] : keys
-                     from source in input.Source is { } only ? [only] : SourcesOfMvc
-                     select new ValuePlace(source, key);
-        return new(HasCustomBinder(input.Type) ? null : binding, [.. places], Bound: []);
+        var locations = from key in input.Source is "header" ? [] : keys
+                     from source in input.Source is { } only ? [only] : MvcSources
+                     select new ValueLocation(source, key);
+        return new(HasCustomBinder(input.Type) ? null : binding, [.. locations], Bound: []);
     }
 
     private bool HasCustomBinder(Type type)
@@ -193,21 +193,21 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
     private Binding? FindByConstraint(string name)
     {
         if (Route?.RequiredValues.ContainsKey(name) is true)
-            return Binding.AsSent;
+            return Binding.Verbatim;
 
-        var type = Route?.GetParameter(name)?.ParameterPolicies.Select(static policy => TypeOf(policy.Content)).OfType<Type>().FirstOrDefault();
-        return type is null ? null : OfText(type, TextParsers.Find(type));
+        var type = Route?.GetParameter(name)?.ParameterPolicies.Select(static policy => GetValueType(policy.Content)).OfType<Type>().FirstOrDefault();
+        return type is null ? null : CreateTextBinding(type, TextParsers.Find(type));
     }
 
-    private T Options<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>()
+    private T GetOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>()
         where T : class => services.GetRequiredService<IOptions<T>>().Value;
 }
 
 /// <summary>Describes how a handler receives the value of a placeholder.</summary>
 /// <param name="Binding">Predicts the value before model binding. Null if its parser is unknown.</param>
-/// <param name="Places">The locations that model binding searches, in order. Empty if they're the same as the placeholder's.</param>
+/// <param name="Locations">The locations that model binding searches, in order. Empty if they're the same as the placeholder's.</param>
 /// <param name="Bound">The inputs that contain the value after model binding, with parameters first. Empty if they aren't accessible.</param>
-internal sealed record HandlerValue(Binding? Binding, ValuePlace[] Places, BoundInput[] Bound)
+internal sealed record HandlerValue(Binding? Binding, ValueLocation[] Locations, BoundInput[] Bound)
 {
-    public static readonly HandlerValue Unknown = new(Binding: null, Places: [], Bound: []);
+    public static readonly HandlerValue Unknown = new(Binding: null, Locations: [], Bound: []);
 }

@@ -11,68 +11,68 @@ namespace RedisLocking.AspNetCore.Values;
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "If a member was trimmed, the arguments are not checked, which is logged at startup.")]
 internal sealed class FastEndpoint(object definition)
 {
-    private static readonly Type? Definition = Type.GetType("FastEndpoints.EndpointDefinition, FastEndpoints");
-    private static readonly PropertyInfo? ClassOfDefinition = Type.GetType("FastEndpoints.EndpointDefinition, FastEndpoints")?.GetProperty("EndpointType");
-    private static readonly string[] Messages = ["FastEndpoints.ICommandBase", "MediatR.IBaseRequest", "Mediator.IMessage"];
+    private static readonly Type? DefinitionType = Type.GetType("FastEndpoints.EndpointDefinition, FastEndpoints");
+    private static readonly PropertyInfo? EndpointTypeProperty = Type.GetType("FastEndpoints.EndpointDefinition, FastEndpoints")?.GetProperty("EndpointType");
+    private static readonly string[] MessageInterfaces = ["FastEndpoints.ICommandBase", "MediatR.IBaseRequest", "Mediator.IMessage"];
 
-    public Type? Class => ClassOfDefinition?.GetValue(definition) as Type;
+    public Type? Class => EndpointTypeProperty?.GetValue(definition) as Type;
 
-    public Type? Request => Get(definition, "ReqDtoType") as Type;
+    public Type? Request => GetProperty(definition, "ReqDtoType") as Type;
 
     /// <summary>Gets whether a validation failure prevents the handler from running.</summary>
-    public bool StopsAtFailures => Get(definition, "ThrowIfValidationFails") is true;
+    public bool StopsAtFailures => GetProperty(definition, "ThrowIfValidationFails") is true;
 
     /// <summary>Gets the internal list of pre-processors. The public API can't add to it after the endpoint is mapped.</summary>
     public IList? PreProcessors =>
         definition.GetType().GetField("PreProcessorList", BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(definition) as IList;
 
     /// <summary>Gets the lock of the request class. Null if it has none, or if it's a message, whose pipeline acquires the lock.</summary>
-    public LockedAttribute? LockOfRequest =>
+    public LockedAttribute? RequestClassLock =>
         Request?.GetCustomAttribute<LockedAttribute>(inherit: true) is { Templates.Count: > 0 } locked && !IsMessage(Request) ? locked : null;
 
     /// <summary>Returns the definition of the endpoint, or null if it isn't a FastEndpoints endpoint.</summary>
-    public static FastEndpoint? Of(Endpoint endpoint) =>
-        Definition is not null && endpoint.Metadata.FirstOrDefault(Definition.IsInstanceOfType) is { } definition ? new(definition) : null;
+    public static FastEndpoint? Find(Endpoint endpoint) =>
+        DefinitionType is not null && endpoint.Metadata.FirstOrDefault(DefinitionType.IsInstanceOfType) is { } definition ? new(definition) : null;
 
-    public static object? Get(object? owner, string property) => owner?.GetType().GetProperty(property)?.GetValue(owner);
+    public static object? GetProperty(object? owner, string property) => owner?.GetType().GetProperty(property)?.GetValue(owner);
 
     public static JsonSerializerOptions? FindJsonOptions(IServiceProvider services) =>
         Type.GetType("FastEndpoints.Config, FastEndpoints") is { } config
-            ? Get(Get(services.GetService(config), "Serializer"), "Options") as JsonSerializerOptions
+            ? GetProperty(GetProperty(services.GetService(config), "Serializer"), "Options") as JsonSerializerOptions
             : null;
 
     /// <summary>
     /// Gets the inputs of the request class. FastEndpoints binds the body first, and then overwrites properties from the form, the route, and the
     /// query string. Those values are known only after binding.
     /// </summary>
-    public IEnumerable<HandlerInput> Inputs(JsonNamingPolicy? naming)
+    public IEnumerable<HandlerInput> GetInputs(JsonNamingPolicy? naming)
     {
         var request = new HandlerInput("", Request ?? typeof(object), "body") { Read = static arguments => arguments.Owner };
         var properties = request.Type.GetProperties(BindingFlags.Instance | BindingFlags.Public);
-        var body = Array.Find(properties, static property => AttributeOf(property, "FromBody") is not null) is { } whole ? request.Part(whole) : request;
-        return properties is [] ? [] : [body, .. properties.SelectMany(property => InputsOf(property, request.Part(property), naming))];
+        var body = Array.Find(properties, static property => FindAttribute(property, "FromBody") is not null) is { } bodyProperty ? request.ForProperty(bodyProperty) : request;
+        return properties is [] ? [] : [body, .. properties.SelectMany(property => GetPropertyInputs(property, request.ForProperty(property), naming))];
     }
 
-    private static HandlerInput[] InputsOf(PropertyInfo property, HandlerInput part, JsonNamingPolicy? naming)
+    private static HandlerInput[] GetPropertyInputs(PropertyInfo property, HandlerInput part, JsonNamingPolicy? naming)
     {
         var single = part with { Source = null, HasCustomBinder = true };
-        if (AttributeOf(property, "FromBody") is not null)
+        if (FindAttribute(property, "FromBody") is not null)
             return [];
-        if (AttributeOf(property, "FromForm") is not null)
+        if (FindAttribute(property, "FromForm") is not null)
             return [part with { Source = "form" }];
-        if (AttributeOf(property, "FromQuery") is not null)
+        if (FindAttribute(property, "FromQuery") is not null)
             return [part with { Source = "query" }];
-        if (AttributeOf(property, "FromHeader") is { } header)
-            return [single with { Source = "header", Name = Get(header, "HeaderName") as string ?? part.Name }];
-        if (Get(AttributeOf(property, "BindFrom"), "Name") is string name)
+        if (FindAttribute(property, "FromHeader") is { } header)
+            return [single with { Source = "header", Name = GetProperty(header, "HeaderName") as string ?? part.Name }];
+        if (GetProperty(FindAttribute(property, "BindFrom"), "Name") is string name)
             return [single with { Name = name }];
         return [single, single with { Name = naming?.ConvertName(part.Name) ?? part.Name }];
     }
 
-    private static object? AttributeOf(PropertyInfo property, string name) =>
+    private static object? FindAttribute(PropertyInfo property, string name) =>
         Array.Find(property.GetCustomAttributes(inherit: true), attribute => attribute.GetType().FullName == $"FastEndpoints.{name}Attribute");
 
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A pipeline requires the interfaces of its messages, so they are not trimmed.")]
     private static bool IsMessage(Type request) =>
-        request.IsFenced() || Array.Exists(request.GetInterfaces(), static one => Messages.Contains(one.FullName, StringComparer.Ordinal));
+        request.IsFenced() || Array.Exists(request.GetInterfaces(), static implemented => MessageInterfaces.Contains(implemented.FullName, StringComparer.Ordinal));
 }

@@ -28,15 +28,15 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     public object? PageHandler { get; init; }
 
     /// <summary>Creates the input for a property of this input.</summary>
-    public HandlerInput Part(PropertyInfo property) =>
-        Then(property.PropertyType, owner => property.DeclaringType!.IsInstanceOfType(owner) ? property.GetValue(owner) : null) with { Name = property.Name };
+    public HandlerInput ForProperty(PropertyInfo property) =>
+        ForNestedValue(property.PropertyType, owner => property.DeclaringType!.IsInstanceOfType(owner) ? property.GetValue(owner) : null) with { Name = property.Name };
 
     /// <summary>Creates the input for a nested value, which <paramref name="step"/> reads from the value of this input.</summary>
-    public HandlerInput Then(Type type, Func<object, object?> step) =>
+    public HandlerInput ForNestedValue(Type type, Func<object, object?> step) =>
         this with { Type = type, Read = Read is { } outer ? arguments => Apply(step, outer(arguments)) : null };
 
     /// <summary>Gets the input for all elements of this list. Its value is a <see cref="ListElements"/>.</summary>
-    public HandlerInput AllElements(Type elementType) => Then(elementType, static list => new ListElements([.. ((IEnumerable)list).OfType<object>()]));
+    public HandlerInput AllElements(Type elementType) => ForNestedValue(elementType, static list => new ListElements([.. ((IEnumerable)list).OfType<object>()]));
 
     /// <summary>Applies the attributes that change the name or the source of the input.</summary>
     public HandlerInput With(IEnumerable<object> attributes) => attributes.Aggregate(this, static (input, attribute) => attribute switch
@@ -71,7 +71,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
             return (named, keys);
         }
 
-        if (FindPart(source, key) is not { } part)
+        if (FindProperty(source, key) is not { } part)
             return null;
 
         string[] propertyKeys = [$"{Name}.{key}", key];
@@ -101,7 +101,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
             return this;
 
         return int.TryParse(index, CultureInfo.InvariantCulture, out var position)
-            ? Then(elementType, list => ((IEnumerable)list).Cast<object?>().ElementAtOrDefault(position))
+            ? ForNestedValue(elementType, list => ((IEnumerable)list).Cast<object?>().ElementAtOrDefault(position))
             : AllElements(elementType);
     }
 
@@ -127,20 +127,20 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
             return isInSource ? Element(index.Trim('[', ']')) : null;
         }
 
-        return rest.StartsWith('.') ? Element(index.Trim('[', ']')).FindPart(source, rest[1..]) : null;
+        return rest.StartsWith('.') ? Element(index.Trim('[', ']')).FindProperty(source, rest[1..]) : null;
     }
 
     // An object from a custom binder, such as the current user, can have an Id property that doesn't come from the request.
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Binding.Trimmed)]
-    private HandlerInput? FindPart(string source, string key)
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Binding.TrimmingJustification)]
+    private HandlerInput? FindProperty(string source, string key)
     {
         if (HasCustomBinder || Type.Assembly == typeof(object).Assembly)
             return null;
 
         // The attributes of a positional record are on the parameters of its constructor.
-        var parameters = Type.GetConstructors().SelectMany(static one => one.GetParameters()).ToLookup(static one => one.Name, StringComparer.Ordinal);
+        var parameters = Type.GetConstructors().SelectMany(static member => member.GetParameters()).ToLookup(static member => member.Name, StringComparer.Ordinal);
         return Type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
-            .Select(property => Part(property)
+            .Select(property => ForProperty(property)
                 .With(parameters[property.Name].SelectMany(static parameter => parameter.GetCustomAttributes(inherit: true)))
                 .With(property.GetCustomAttributes(inherit: true)))
             .Select(part => part.FindUnderName(source, key))

@@ -14,40 +14,40 @@ namespace RedisLocking.AspNetCore.Values;
 /// <summary>Lists the bound inputs of a controller action, Razor Page, Blazor page, FastEndpoints endpoint, or minimal API.</summary>
 internal static class HandlerInputs
 {
-    public static IEnumerable<HandlerInput> Of(Endpoint endpoint, IServiceProvider services)
+    public static IEnumerable<HandlerInput> Find(Endpoint endpoint, IServiceProvider services)
     {
         if (endpoint.Metadata.GetMetadata<ActionDescriptor>() is { } action)
-            return OfAction(action);
+            return FromAction(action);
         if (endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is { } page)
-            return OfComponent(page.Type);
-        if (FastEndpoint.Of(endpoint) is { } fastEndpoint)
-            return fastEndpoint.Inputs(FastEndpoint.FindJsonOptions(services)?.PropertyNamingPolicy);
-        return OfMinimalApi(endpoint.Metadata);
+            return FromComponent(page.Type);
+        if (FastEndpoint.Find(endpoint) is { } fastEndpoint)
+            return fastEndpoint.GetInputs(FastEndpoint.FindJsonOptions(services)?.PropertyNamingPolicy);
+        return FromMinimalApi(endpoint.Metadata);
     }
 
-    private static IEnumerable<HandlerInput> OfAction(ActionDescriptor action)
+    private static IEnumerable<HandlerInput> FromAction(ActionDescriptor action)
     {
-        var ofHandlers = from handler in (action as CompiledPageActionDescriptor)?.HandlerMethods ?? []
+        var handlerInputs = from handler in (action as CompiledPageActionDescriptor)?.HandlerMethods ?? []
                          from parameter in handler.Parameters
-                         select OfMvc(parameter) with { PageHandler = handler };
-        return action.Parameters.Concat(action.BoundProperties).Select(OfMvc).Concat(ofHandlers);
+                         select FromMvcParameter(parameter) with { PageHandler = handler };
+        return action.Parameters.Concat(action.BoundProperties).Select(FromMvcParameter).Concat(handlerInputs);
     }
 
-    private static HandlerInput OfMvc(ParameterDescriptor parameter)
+    private static HandlerInput FromMvcParameter(ParameterDescriptor parameter)
     {
         var name = parameter.Name;
         var binding = parameter.BindingInfo;
 
         // MVC applies the default value of a parameter only when it calls the handler, so it isn't in the bound arguments.
         var fallback = parameter is IParameterInfoParameterDescriptor { ParameterInfo: { HasDefaultValue: true } optional } ? optional.DefaultValue : null;
-        var input = new HandlerInput(name, parameter.ParameterType, SourceOf(binding)) { HasCustomBinder = binding?.BinderType is not null };
+        var input = new HandlerInput(name, parameter.ParameterType, GetSource(binding)) { HasCustomBinder = binding?.BinderType is not null };
         input = parameter is IPropertyInfoParameterDescriptor { PropertyInfo: var property }
-            ? (input with { Read = static arguments => arguments.Owner }).Part(property)
+            ? (input with { Read = static arguments => arguments.Owner }).ForProperty(property)
             : input with { Read = arguments => arguments.ByName?.TryGetValue(name, out var value) is true ? value : fallback };
         return input with { Name = binding?.BinderModelName ?? name };
     }
 
-    private static string? SourceOf(BindingInfo? binding) => binding?.BindingSource?.Id switch
+    private static string? GetSource(BindingInfo? binding) => binding?.BindingSource?.Id switch
     {
         null or "ModelBinding" or "Custom" => null,
         "Path" => "route",
@@ -58,36 +58,36 @@ internal static class HandlerInputs
         _ => HandlerInput.Other,
     };
 
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Binding.Trimmed)]
-    private static IEnumerable<HandlerInput> OfComponent(Type page) =>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Binding.TrimmingJustification)]
+    private static IEnumerable<HandlerInput> FromComponent(Type page) =>
         page.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).Select(static property =>
             new HandlerInput(property.Name, property.PropertyType, property.IsDefined(typeof(ParameterAttribute)) ? "route" : HandlerInput.Other)
                 .With(property.GetCustomAttributes(inherit: true)));
 
     // Without an attribute, a parameter comes from the route or the query string only if it's a string, or has TryParse or BindAsync.
-    private static IEnumerable<HandlerInput> OfMinimalApi(EndpointMetadataCollection metadata)
+    private static IEnumerable<HandlerInput> FromMinimalApi(EndpointMetadataCollection metadata)
     {
-        var arguments = ArgumentsOf(metadata.GetMetadata<MethodInfo>()).ToList();
+        var arguments = GetArguments(metadata.GetMetadata<MethodInfo>()).ToList();
         foreach (var parameter in metadata.GetOrderedMetadata<IParameterBindingMetadata>())
         {
             var type = parameter.ParameterInfo.ParameterType;
             var isText = parameter.HasBindAsync || parameter.HasTryParse || type == typeof(string) || type == typeof(string[]);
             var input = new HandlerInput(parameter.Name, type, isText ? null : HandlerInput.Other)
             {
-                Read = arguments.Find(one => one.Type == type && one.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase))?.Read,
+                Read = arguments.Find(candidate => candidate.Type == type && candidate.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase))?.Read,
                 HasCustomBinder = parameter.HasBindAsync,
             };
             yield return input.With(parameter.ParameterInfo.GetCustomAttributes(inherit: true));
         }
 
         if (metadata.GetMetadata<IAcceptsMetadata>()?.RequestType is { } body)
-            yield return new HandlerInput("", body, "body") { Read = arguments.Find(one => one.Type == body)?.Read };
+            yield return new HandlerInput("", body, "body") { Read = arguments.Find(candidate => candidate.Type == body)?.Read };
     }
 
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Binding.Trimmed)]
-    private static IEnumerable<HandlerInput> ArgumentsOf(MethodInfo? handler) =>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Binding.TrimmingJustification)]
+    private static IEnumerable<HandlerInput> GetArguments(MethodInfo? handler) =>
         from parameter in handler?.GetParameters() ?? []
-        let whole = new HandlerInput(parameter.Name ?? "", parameter.ParameterType, Source: null) { Read = bound => bound.ByPosition?[parameter.Position] }
-        from argument in parameter.IsDefined(typeof(AsParametersAttribute)) ? parameter.ParameterType.GetProperties().Select(whole.Part) : [whole]
+        let input = new HandlerInput(parameter.Name ?? "", parameter.ParameterType, Source: null) { Read = bound => bound.ByPosition?[parameter.Position] }
+        from argument in parameter.IsDefined(typeof(AsParametersAttribute)) ? parameter.ParameterType.GetProperties().Select(input.ForProperty) : [input]
         select argument;
 }

@@ -18,17 +18,17 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         {
             return Find(body, path.Split('.'), owner: null);
         }
-        catch (Exception unknown) when (unknown is NotSupportedException or InvalidOperationException)
+        catch (Exception failure) when (failure is NotSupportedException or InvalidOperationException)
         {
             return HandlerValue.Unknown;
         }
     }
 
-    private static bool IsSameEverywhere(Type type) =>
+    private static bool IsSerializerIndependent(Type type) =>
         type == typeof(Guid) || (!type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal);
 
     // The lenient parser covers settings that aren't in the options, such as the number handling of a property.
-    private static object? Parse(SentText sent, JsonTypeInfo contract, Func<SentText, object?>? lenient)
+    private static object? Parse(RawValue sent, JsonTypeInfo contract, Func<RawValue, object?>? lenient)
     {
         try
         {
@@ -43,26 +43,26 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
     private HandlerValue Find(HandlerInput input, string[] names, JsonPropertyInfo? owner)
     {
         if (names is not [var name, .. var rest])
-            return FindElementType(input, owner) is { } elementType ? OfValue(input.AllElements(elementType), property: null) : OfValue(input, owner);
+            return FindElementType(input, owner) is { } elementType ? DescribeValue(input.AllElements(elementType), property: null) : DescribeValue(input, owner);
 
         var contract = _json.GetTypeInfo(Nullable.GetUnderlyingType(input.Type) ?? input.Type);
         if (owner?.CustomConverter is not null || contract.Kind is JsonTypeInfoKind.None)
             return HandlerValue.Unknown;
         if (contract is { Kind: JsonTypeInfoKind.Dictionary, ElementType: { } element })
-            return Find(input.Then(element, entries => (entries as IDictionary)?[name]), rest, owner: null);
+            return Find(input.ForNestedValue(element, entries => (entries as IDictionary)?[name]), rest, owner: null);
 
-        var derived = contract.PolymorphismOptions?.DerivedTypes.Select(one => _json.GetTypeInfo(one.DerivedType)) ?? [];
-        var properties = derived.Prepend(contract).SelectMany(static one => one.Properties).ToList();
+        var derived = contract.PolymorphismOptions?.DerivedTypes.Select(item => _json.GetTypeInfo(item.DerivedType)) ?? [];
+        var properties = derived.Prepend(contract).SelectMany(static item => item.Properties).ToList();
         var comparison = _json.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
-        var named = properties.FindAll(one => one.Name.Equals(name, comparison));
+        var named = properties.FindAll(item => item.Name.Equals(name, comparison));
         if (named is [var property, ..])
-            return Find(input.Then(property.PropertyType, model => ValueIn(model, named)), rest, property);
+            return Find(input.ForNestedValue(property.PropertyType, model => GetValue(model, named)), rest, property);
 
-        var mayHaveUnknownProperties = isOtherSerializer || properties.Exists(static one => one.IsExtensionData);
+        var mayHaveUnknownProperties = isOtherSerializer || properties.Exists(static item => item.IsExtensionData);
         return mayHaveUnknownProperties ? HandlerValue.Unknown : HandlerValue.Unknown with { Binding = Binding.NotInModel };
 
         // Multiple derived types can declare a property with the same name.
-        static object? ValueIn(object model, List<JsonPropertyInfo> named)
+        static object? GetValue(object model, List<JsonPropertyInfo> named)
         {
             foreach (var property in named)
             {
@@ -80,7 +80,7 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         return mayBeList && _json.GetTypeInfo(input.Type) is { Kind: JsonTypeInfoKind.Enumerable } list ? list.ElementType : null;
     }
 
-    private HandlerValue OfValue(HandlerInput input, JsonPropertyInfo? property)
+    private HandlerValue DescribeValue(HandlerInput input, JsonPropertyInfo? property)
     {
         var type = Nullable.GetUnderlyingType(input.Type) ?? input.Type;
         var json = property?.CustomConverter is null ? _json : new JsonSerializerOptions(_json);
@@ -90,10 +90,10 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         var contract = json.GetTypeInfo(input.Type);
         var lenient = TextParsers.Find(type);
         var binding = type == typeof(string) && contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly
-            ? Binding.AsSent
-            : Binding.Of(type, isOtherSerializer ? lenient : sent => Parse(sent, contract, lenient));
-        var isGuessed = binding == Binding.AsSent || !isOtherSerializer || IsSameEverywhere(type);
+            ? Binding.Verbatim
+            : Binding.Create(type, isOtherSerializer ? lenient : sent => Parse(sent, contract, lenient));
+        var isPredictable = binding == Binding.Verbatim || !isOtherSerializer || IsSerializerIndependent(type);
         BoundInput[] bound = binding is null || input.Read is null ? [] : [new BoundInput(input, binding, keys: [])];
-        return new HandlerValue(isGuessed ? binding : null, Places: [], bound);
+        return new HandlerValue(isPredictable ? binding : null, Locations: [], bound);
     }
 }

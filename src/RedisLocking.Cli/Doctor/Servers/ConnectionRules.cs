@@ -6,7 +6,7 @@ namespace RedisLocking.Cli.Doctor;
 internal static class ConnectionRules
 {
     public static bool AreMissing(string failure) =>
-        failure.Contains(RefusedLogin.RefusedHandshake, StringComparison.Ordinal) || failure.Contains("NOPERM", StringComparison.Ordinal);
+        failure.Contains(LoginFailure.HandshakeRejected, StringComparison.Ordinal) || failure.Contains("NOPERM", StringComparison.Ordinal);
 
     /// <summary>Returns the commands that add all of these rules, because the first error hides the other missing rules.</summary>
     public static string GetAdvice(DoctorClient client)

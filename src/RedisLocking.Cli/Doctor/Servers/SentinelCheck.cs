@@ -19,12 +19,12 @@ internal static class SentinelCheck
         if (client.Options.ServiceName is not { Length: > 0 } service)
             return Verdict.Skipped("The connection string specifies no Sentinels.");
 
-        return Verdict.Combine(await Task.WhenAll(ConnectionText.Sentinels(client.Options).Select(async sentinel =>
+        return Verdict.Combine(await Task.WhenAll(ClientOptions.GetSentinels(client.Options).Select(async sentinel =>
         {
             var verdict = await client.QueryServerAsync<Verdict>(
-                ConnectionText.OfSentinel(client.Options, sentinel),
+                ClientOptions.ForSentinel(client.Options, sentinel),
                 async server => await QueryAsync(server, service, client, survey).WaitAsync(client.Timeout, client.Clock));
-            return (EndPointText.Of(sentinel), verdict ?? Verdict.Warning(
+            return (EndPointText.Format(sentinel), verdict ?? Verdict.Warning(
                 "The Sentinel does not respond, or does not monitor the service.",
                 "Check that it is running and that the user has +@connection there, or remove it from the connection string."));
         })));

@@ -27,7 +27,7 @@ internal sealed record Topology(string Setup, IReadOnlyList<Node> Nodes)
     {
         var multiplexer = await client.ConnectAsync();
         var servers = multiplexer.GetServers();
-        var topology = Connections.ClientView.KnowsCluster(multiplexer)
+        var topology = Connections.ClientView.RecognizesCluster(multiplexer)
             ? await DiscoverClusterAsync(client, servers)
             : await DiscoverPrimaryAsync(client, servers);
         return topology.Primaries.Count > 0 ? topology : throw CommandException.Unavailable("Redis could not be examined: no primary responds.");
@@ -68,7 +68,7 @@ internal sealed record Topology(string Setup, IReadOnlyList<Node> Nodes)
     }
 
     private static async Task<Node> ReadDirectlyAsync(DoctorClient client, Node node) => await client.QueryServerAsync<Node>(
-        ConnectionText.OfPrimary(client.Options, node.EndPoint), async server => await new NodeReader(server, client).ReadAsync(node)) ?? node;
+        ClientOptions.ForPrimary(client.Options, node.EndPoint), async server => await new NodeReader(server, client).ReadAsync(node)) ?? node;
 
     private static Node[] Sort(Node[] nodes) => [.. nodes.OrderBy(node => !node.IsPrimary).ThenBy(node => node.Address, StringComparer.Ordinal)];
 }

@@ -5,17 +5,17 @@ namespace RedisLocking.Core.Attributes.Messages;
 /// <summary>Provides access to the HTTP request that sent a message. The ASP.NET Core package registers the implementation.</summary>
 internal abstract class HttpCaller
 {
-    protected abstract bool HasHungUp { get; }
+    protected abstract bool HasDisconnected { get; }
 
     /// <summary>Returns whether a message's placeholder refers to a value of the HTTP request instead of a property.</summary>
-    public static bool Fills(LockPlaceholder placeholder) => PlaceholderSources.IsAvailableToMessages(placeholder.Source);
+    public static bool ProvidesValue(LockPlaceholder placeholder) => PlaceholderSources.IsAvailableToMessages(placeholder.Source);
 
     /// <summary>
     /// Returns whether the client of the current HTTP request has disconnected. In that case, the work of a successful handler is still committed.
     /// </summary>
-    public static bool HasHungUpOn(IServiceProvider scope) => scope.GetService(typeof(HttpCaller)) is HttpCaller { HasHungUp: true };
+    public static bool HasClientDisconnected(IServiceProvider scope) => scope.GetService(typeof(HttpCaller)) is HttpCaller { HasDisconnected: true };
 
     /// <summary>Returns a function that reads the value from the current HTTP request. Outside a request, the function returns null.</summary>
     /// <exception cref="FormatException">The placeholder refers to a function that isn't registered.</exception>
-    public abstract Func<string?> ReaderOf(LockPlaceholder placeholder);
+    public abstract Func<string?> GetReader(LockPlaceholder placeholder);
 }

@@ -21,9 +21,9 @@ internal sealed record LockedMessage
         ShareHeld = shareHeld;
         Fenced = fenced;
         Templates = templates;
-        _paths = [.. templates.Select(template => template.Placeholders.Select(PathOf).ToArray())];
+        _paths = [.. templates.Select(template => template.Placeholders.Select(CreatePath).ToArray())];
 
-        PlaceholderPath? PathOf(LockPlaceholder placeholder) => HttpCaller.Fills(placeholder) ? null : new PlaceholderPath(type, placeholder);
+        PlaceholderPath? CreatePath(LockPlaceholder placeholder) => HttpCaller.ProvidesValue(placeholder) ? null : new PlaceholderPath(type, placeholder);
     }
 
     public Type Type { get; private init; }
@@ -51,8 +51,8 @@ internal sealed record LockedMessage
     public static LockedMessage? Find(Type type, LockPolicies policies)
     {
         var attribute = type.GetCustomAttribute<LockedAttribute>(inherit: true);
-        var saysItself = type.IsAssignableTo(typeof(ILockedMessage));
-        if (attribute is null && !saysItself)
+        var computesName = type.IsAssignableTo(typeof(ILockedMessage));
+        if (attribute is null && !computesName)
         {
             return type.IsFenced()
                 ? throw new LockedMessageException(type, "it is [Fenced], but has no lock that could guard its transaction; add [Locked(\"order:{Id}\")]")
@@ -63,11 +63,11 @@ internal sealed record LockedMessage
         if (attribute.ShowConflictInForm)
             throw new LockedMessageException(type, $"{nameof(LockedAttribute.ShowConflictInForm)} applies only to pages; remove it from [Locked]");
         if (attribute.Inner is { } inner)
-            return OfWrapper(type, attribute, inner);
+            return CreateForWrapper(type, attribute, inner);
         var hasTemplates = attribute.Templates.Count > 0;
-        if (saysItself == hasTemplates)
+        if (computesName == hasTemplates)
         {
-            throw new LockedMessageException(type, saysItself
+            throw new LockedMessageException(type, computesName
                 ? $"it has two names, in the templates of [Locked] and in its {nameof(ILockedMessage.LockName)}; remove one of them"
                 : "[Locked] has no template, as in [Locked(\"order:{Id}\")]");
         }
@@ -84,35 +84,35 @@ internal sealed record LockedMessage
             rules.ValidateOptionalValues(templates.SelectMany(static template => template.Placeholders));
             return new LockedMessage(type, policy, attribute.ShareHeld, fenced, templates) { Rules = rules };
         }
-        catch (Exception mistake) when (mistake is FormatException or ArgumentException)
+        catch (Exception error) when (error is FormatException or ArgumentException)
         {
-            throw new LockedMessageException(type, mistake.Message.TrimEnd('.'), mistake);
+            throw new LockedMessageException(type, error.Message.TrimEnd('.'), error);
         }
     }
 
     /// <summary>
     /// Returns whether the type's <see cref="LockedAttribute.Inner"/> refers to a collection or a scalar value, which can never be a locked message.
     /// </summary>
-    public static bool WrapsNoMessage(Type type) =>
+    public static bool HasInvalidInner(Type type) =>
         type.GetCustomAttribute<LockedAttribute>(inherit: true)?.Inner is { } inner
-        && PlaceholderPath.Property(type, type, inner, nameof(LockedAttribute.Inner)).PropertyType is var declared
+        && PlaceholderPath.GetProperty(type, type, inner, nameof(LockedAttribute.Inner)).PropertyType is var declared
         && (Nullable.GetUnderlyingType(declared) ?? declared) is var wrapped
         && !wrapped.HasLock()
         && (wrapped.IsPrimitive || wrapped.IsAssignableTo(typeof(IFormattable)) || wrapped.IsAssignableTo(typeof(IEnumerable)));
 
     /// <summary>Returns a copy of these settings for use by a wrapper. The transaction still belongs to the inner message.</summary>
-    public LockedMessage TakenBy(Type wrapper) => this with { Type = wrapper, Fenced = null, IsForInner = true };
+    public LockedMessage ForWrapper(Type wrapper) => this with { Type = wrapper, Fenced = null, IsForInner = true };
 
     /// <summary>Verifies at startup that the values from the HTTP request can be read.</summary>
     /// <exception cref="LockedMessageException">A value can't be read.</exception>
-    public void CheckCaller(IServiceProvider services)
+    public void ValidateHttpPlaceholders(IServiceProvider services)
     {
-        foreach (var placeholder in Templates.SelectMany(static template => template.Placeholders).Where(HttpCaller.Fills))
-            _ = ReaderOf(placeholder, services);
+        foreach (var placeholder in Templates.SelectMany(static template => template.Placeholders).Where(HttpCaller.ProvidesValue))
+            _ = GetReader(placeholder, services);
     }
 
     /// <exception cref="LockTemplateValueException">A value in the message can't be used in a lock name.</exception>
-    public RequestNames NamesOf(object message, IServiceProvider? services = null)
+    public RequestNames GetNames(object message, IServiceProvider? services = null)
     {
         var names = new RequestNames(Rules);
         if (_paths.Length == 0)
@@ -121,15 +121,15 @@ internal sealed record LockedMessage
         {
             var template = Templates[index];
             var values = new PlaceholderValue[_paths[index].Length];
-            for (var place = 0; place < values.Length; place++)
-                values[place] = _paths[index][place]?.Read(message) ?? PlaceholderValue.Of(ReaderOf(template.Placeholders[place], services)());
+            for (var position = 0; position < values.Length; position++)
+                values[position] = _paths[index][position]?.Read(message) ?? PlaceholderValue.FromText(GetReader(template.Placeholders[position], services)());
             names.Add(template, values);
         }
 
         return names;
     }
 
-    private Func<string?> ReaderOf(LockPlaceholder placeholder, IServiceProvider? services)
+    private Func<string?> GetReader(LockPlaceholder placeholder, IServiceProvider? services)
     {
         var caller = services?.GetService(typeof(HttpCaller)) as HttpCaller;
         if (caller is null && services is not null && TestHost.SkipsHost(services))
@@ -137,7 +137,7 @@ internal sealed record LockedMessage
 
         try
         {
-            return caller?.ReaderOf(placeholder) ?? throw new LockedMessageException(
+            return caller?.GetReader(placeholder) ?? throw new LockedMessageException(
                 Type, $"{placeholder} is a value of the HTTP request; add the package RedisLocking.AspNetCore, and call builder.AddRedisLocks()");
         }
         catch (FormatException unknown)
@@ -146,14 +146,14 @@ internal sealed record LockedMessage
         }
     }
 
-    private static LockedMessage OfWrapper(Type type, LockedAttribute attribute, string inner)
+    private static LockedMessage CreateForWrapper(Type type, LockedAttribute attribute, string inner)
     {
         var isBare = attribute is { Templates.Count: 0, Policy: null, Wait: null, Ttl: null, MinHoldMilliseconds: 0, Permits: 0 }
             and { ShareHeld: false, Methods: null, Mode: LockMode.Exclusive, WhenValueIsMissing: WhenValueIsMissing.Reject, OptionalValues: null };
         if (!isBare || type.IsAssignableTo(typeof(ILockedMessage)) || type.IsFenced())
             throw new LockedMessageException(type, "a wrapper uses the locks of its inner message, so names, settings and [Fenced] belong on that message");
 
-        var property = PlaceholderPath.Property(type, type, inner, $"{nameof(LockedAttribute.Inner)} of [Locked]");
+        var property = PlaceholderPath.GetProperty(type, type, inner, $"{nameof(LockedAttribute.Inner)} of [Locked]");
         return new LockedMessage(type, new LockPolicy(), shareHeld: false, fenced: null, templates: []) { Inner = property };
     }
 

@@ -4,5 +4,5 @@ namespace RedisLocking.Core.Attributes.Messages;
 /// The exception that is thrown when the lock settings of a message type are invalid. This programming error is detected before the message is
 /// handled.
 /// </summary>
-internal sealed class LockedMessageException(Type request, string mistake, Exception? innerException = null)
-    : InvalidOperationException($"The lock of request {request.FullName}: {mistake}.", innerException);
+internal sealed class LockedMessageException(Type request, string reason, Exception? innerException = null)
+    : InvalidOperationException($"The lock of request {request.FullName}: {reason}.", innerException);

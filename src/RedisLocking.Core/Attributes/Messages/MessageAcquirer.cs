@@ -24,15 +24,15 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
     public async ValueTask<LockSetAttempt> TryAcquireAsync(
         RequestNames names, OpenTransaction? transaction, ApplicationTransactions? scope, CancellationToken cancellationToken)
     {
-        var kept = transaction?.Kept ?? (Policy.CanGuard() ? scope?.Kept : null);
-        KeptLeases[] lenders = [.. transaction is null ? [] : new[] { transaction.Kept }, .. scope?.Lenders ?? []];
+        var kept = transaction?.DeferredLeases ?? (Policy.CanGuard() ? scope?.DeferredLeases : null);
+        DeferredLeaseSet[] lenders = [.. transaction is null ? [] : new[] { transaction.DeferredLeases }, .. scope?.Lenders ?? []];
         var shared = FindHeld(names);
         LockSetAttempt attempt;
         try
         {
             attempt = shared is null && lenders.Length == 0
                 ? await _locks.TryAcquireAsync(names.All, cancellationToken).ConfigureAwait(false)
-                : await AcquireOthersAsync([.. names.All.Distinct()], shared ?? [], lenders, kept, cancellationToken).ConfigureAwait(false);
+                : await AcquireRemainingAsync([.. names.All.Distinct()], shared ?? [], lenders, kept, cancellationToken).ConfigureAwait(false);
         }
         catch (LockUnavailableException unavailable) when (Policy.WhenUnavailable == WhenUnavailable.Proceed && !unavailable.IsOtherKind)
         {
@@ -46,11 +46,11 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
     }
 
     // Before version 0.4, two spellings of a value produced two different locks, so an application could nest them without ShareHeld.
-    private static bool WasOtherLock(LockName name, RequestNames names) =>
-        names.IsRespelled(name) || RunningRequest.OfFlow().Any(request => request.Names?.IsRespelled(name) is true);
+    private static bool WasDifferentLegacyLock(LockName name, RequestNames names) =>
+        names.IsRespelled(name) || RunningRequest.InCurrentFlow().Any(request => request.Names?.IsRespelled(name) is true);
 
-    private static bool IsTakenByWrapper(LockName name) =>
-        RunningRequest.Find(static request => request.Lease is not null) is RunningMessage { IsWrapper: true, Names: { } taken } && taken.All.Contains(name);
+    private static bool IsHeldByWrapper(LockName name) =>
+        RunningRequest.Find(static request => request.Lease is not null) is RunningMessage { IsWrapper: true, Names: { } wrapperNames } && wrapperNames.All.Contains(name);
 
     private List<ILockLease>? FindHeld(RequestNames names)
     {
@@ -59,11 +59,11 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         {
             if (_flow.Find(name) is not { } lease)
                 continue;
-            if (!settings.ShareHeld && !IsTakenByWrapper(name))
+            if (!settings.ShareHeld && !IsHeldByWrapper(name))
             {
                 if (Policy.Permits > 0)
                     continue; // The request acquires another permit. Permits of the same semaphore don't block each other.
-                if (!WasOtherLock(name, names))
+                if (!WasDifferentLegacyLock(name, names))
                 {
                     throw new LockHeldByFlowException(
                         name, $"With {nameof(LockedAttribute.ShareHeld)} = true in its [Locked], request {settings.Type.FullName} runs under that lease.");
@@ -76,22 +76,22 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         return held;
     }
 
-    private async ValueTask<LockSetAttempt> AcquireOthersAsync(
-        LockName[] names, List<ILockLease> leases, KeptLeases[] lenders, KeptLeases? kept, CancellationToken cancellationToken)
+    private async ValueTask<LockSetAttempt> AcquireRemainingAsync(
+        LockName[] names, List<ILockLease> leases, DeferredLeaseSet[] lenders, DeferredLeaseSet? kept, CancellationToken cancellationToken)
     {
-        ILockLease? all = null;
+        ILockLease? combined = null;
         try
         {
             foreach (var lender in lenders)
             {
-                foreach (var name in Missing())
+                foreach (var name in GetMissingNames())
                 {
                     if (await lender.TryBorrowAsync(name, Policy).ConfigureAwait(false) is { } borrowed)
                         leases.Add(borrowed);
                 }
             }
 
-            if (Missing() is { Length: > 0 } others)
+            if (GetMissingNames() is { Length: > 0 } others)
             {
                 Array.ForEach(lenders, static lender => lender.LendToFlow());
                 var attempt = await _locks.TryAcquireAsync(others, cancellationToken).ConfigureAwait(false);
@@ -102,16 +102,16 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
 
             // Order the leases by the list of names, as if they had been acquired together.
             ILockLease[] parts = [.. names.Select(name => leases.First(lease => lease.Name == name))];
-            all = parts is [var only] ? only : new JointLease(parts);
-            return new LockSetAttempt(all, null);
+            combined = parts is [var only] ? only : new JointLease(parts);
+            return new LockSetAttempt(combined, null);
         }
         finally
         {
-            foreach (var borrowed in all is null ? leases : [])
+            foreach (var borrowed in combined is null ? leases : [])
                 await borrowed.DisposeAsync().ConfigureAwait(false);
         }
 
-        LockName[] Missing() => [.. names.Except(leases.Select(static lease => lease.Name))];
+        LockName[] GetMissingNames() => [.. names.Except(leases.Select(static lease => lease.Name))];
     }
 
     private async Task GuardAsync(OpenTransaction transaction, ILockLease lease, CancellationToken cancellationToken)

@@ -9,9 +9,9 @@ namespace RedisLocking.Core.Attributes.Messages;
 [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
 internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider provider, LockPolicies? policies, ILogger? logger, IServiceProvider? root)
 {
-    private readonly ConcurrentDictionary<Type, MessageTypeLocks?> _ofInner = new();
+    private readonly ConcurrentDictionary<Type, MessageTypeLocks?> _innerLocks = new();
     private readonly ConcurrentDictionary<LockPlaceholder, bool> _loggedPlaceholders = new();
-    private bool _isSetUpChecked;
+    private bool _isSetupValidated;
 
     public LockedMessage Settings => settings;
 
@@ -28,11 +28,11 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
 
     /// <summary>Creates the object that runs one message. A wrapper uses the locks of its inner message.</summary>
     public RunningMessage Begin(object message, IServiceProvider? scope, CancellationToken cancellationToken) =>
-        settings.Inner?.GetValue(message) is { } inner && _ofInner.GetOrAdd(inner.GetType(), FindForInner) is { } ofInner
-            ? ofInner.Begin(inner, scope, cancellationToken)
+        settings.Inner?.GetValue(message) is { } inner && _innerLocks.GetOrAdd(inner.GetType(), FindForInner) is { } innerLocks
+            ? innerLocks.Begin(inner, scope, cancellationToken)
             : new RunningMessage(this, settings.Inner is null ? message : null, scope, cancellationToken);
 
-    public RequestNames NamesOf(object message, IServiceProvider? scope) => settings.NamesOf(message, scope ?? root);
+    public RequestNames GetNames(object message, IServiceProvider? scope) => settings.GetNames(message, scope ?? root);
 
     /// <summary>Counts a message that succeeded without one of its locks, and logs a warning once for each placeholder.</summary>
     /// <remarks>If the placeholder is wrong, no message ever acquires that lock.</remarks>
@@ -53,13 +53,13 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
     }
 
     /// <summary>Validates the fencing setup on first use. The startup check covers only MediatR requests, and runs only in a host.</summary>
-    public void CheckSetUpOnce(IServiceProvider scope)
+    public void ValidateSetupOnce(IServiceProvider scope)
     {
-        if (!_isSetUpChecked)
+        if (!_isSetupValidated)
             settings.Fenced!.CheckSetUp(scope);
-        _isSetUpChecked = true;
+        _isSetupValidated = true;
     }
 
     private MessageTypeLocks? FindForInner(Type inner) =>
-        LockedMessage.Find(inner, policies ?? new LockPolicies()) is { } found ? new(found.TakenBy(settings.Type), provider, policies, logger, root) : null;
+        LockedMessage.Find(inner, policies ?? new LockPolicies()) is { } found ? new(found.ForWrapper(settings.Type), provider, policies, logger, root) : null;
 }

@@ -14,7 +14,7 @@ internal static class MessageTypes
     public static bool MayNeedCaller(this Type type) =>
         type.GetCustomAttribute<LockedAttribute>(inherit: true) is { } locked
         && (locked.Inner is not null
-            || locked.Templates.Any(static text => LockTemplate.TryParse(text, out var template) && template.Placeholders.Any(HttpCaller.Fills)));
+            || locked.Templates.Any(static text => LockTemplate.TryParse(text, out var template) && template.Placeholders.Any(HttpCaller.ProvidesValue)));
 
     public static bool IsFenced(this Type type) => type.IsDefined(typeof(IFencedWork), inherit: true);
 }

@@ -14,12 +14,12 @@ internal sealed class PlaceholderPath
 {
     public const string ReadsProperties = "Lock templates read message properties by reflection.";
 
-    private static readonly Type[] Dates = [typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly)];
-    private static readonly Type[] WithSpellings = [typeof(bool), typeof(decimal), typeof(double), typeof(float), typeof(DateTime), typeof(DateTimeOffset)];
+    private static readonly Type[] DateTypes = [typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly)];
+    private static readonly Type[] TypesWithCanonicalForm = [typeof(bool), typeof(decimal), typeof(double), typeof(float), typeof(DateTime), typeof(DateTimeOffset)];
 
     private readonly List<MethodInvoker> _getters = [];
     private readonly bool _isFormattable;
-    private readonly bool _hasSpellings;
+    private readonly bool _hasCanonicalForm;
     private readonly string? _format;
 
     /// <exception cref="LockedMessageException">The path doesn't exist, or doesn't refer to a scalar value.</exception>
@@ -31,27 +31,27 @@ internal sealed class PlaceholderPath
         var type = message;
         foreach (var name in placeholder.Path.Split('.'))
         {
-            var property = Property(message, type, name, placeholder.Text);
+            var property = GetProperty(message, type, name, placeholder.Text);
             _getters.Add(MethodInvoker.Create(property.GetMethod!));
             type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
         }
 
         _isFormattable = type.IsAssignableTo(typeof(IFormattable));
-        _hasSpellings = WithSpellings.Contains(type);
-        _format = Dates.Contains(type) ? "O" : null;
-        if (type.IsByRefLike || !ValueText.ExistsFor(type))
+        _hasCanonicalForm = TypesWithCanonicalForm.Contains(type);
+        _format = DateTypes.Contains(type) ? "O" : null;
+        if (type.IsByRefLike || !ValueText.HasCustomFormat(type))
         {
             throw new LockedMessageException(
                 message,
                 $"{placeholder} is a {type.Name}, which is not a single value; "
-                + $"name a part of it: {{{placeholder.Path}.…}}, where it has {Properties(type)}");
+                + $"name a part of it: {{{placeholder.Path}.…}}, where it has {DescribeProperties(type)}");
         }
     }
 
     /// <exception cref="LockedMessageException">The type has no such property.</exception>
-    public static PropertyInfo Property(Type message, Type type, string name, string asker) =>
-        Readable(type).FirstOrDefault(property => property.Name == name)
-        ?? throw new LockedMessageException(message, $"{asker} refers to '{name}'; {type.Name} has {Properties(type)}");
+    public static PropertyInfo GetProperty(Type message, Type type, string name, string referencedBy) =>
+        GetReadableProperties(type).FirstOrDefault(property => property.Name == name)
+        ?? throw new LockedMessageException(message, $"{referencedBy} refers to '{name}'; {type.Name} has {DescribeProperties(type)}");
 
     public PlaceholderValue Read(object message)
     {
@@ -63,15 +63,15 @@ internal sealed class PlaceholderPath
                 return default;
         }
 
-        var former = _isFormattable ? ((IFormattable)value).ToString(_format, CultureInfo.InvariantCulture) : value.ToString();
-        return new PlaceholderValue(_hasSpellings ? ValueText.Of(value) : former, former);
+        var legacyText = _isFormattable ? ((IFormattable)value).ToString(_format, CultureInfo.InvariantCulture) : value.ToString();
+        return new PlaceholderValue(_hasCanonicalForm ? ValueText.Format(value) : legacyText, legacyText);
     }
 
     private static string DescribeInvalidSource(Type message, LockPlaceholder placeholder)
     {
         // In {Id:int} or {Date:yyyy}, the text before the colon is the property.
         var source = placeholder.Source;
-        var property = Readable(message).FirstOrDefault(candidate => candidate.Name.Equals(source, StringComparison.OrdinalIgnoreCase));
+        var property = GetReadableProperties(message).FirstOrDefault(candidate => candidate.Name.Equals(source, StringComparison.OrdinalIgnoreCase));
         if (property is not null && PlaceholderSources.Find(source) is null)
             return $"{placeholder} has a route constraint or a format, which placeholders don't support. Write {{{property.Name}}}";
 
@@ -79,20 +79,20 @@ internal sealed class PlaceholderPath
             + $"Write {{{placeholder.Path}}}. Only {PlaceholderSources.FormatMessageSourceNames()} are read from the HTTP request";
     }
 
-    private static string Properties(Type type)
+    private static string DescribeProperties(Type type)
     {
-        var names = Readable(type).Select(property => property.Name).Distinct(StringComparer.Ordinal).ToList();
+        var names = GetReadableProperties(type).Select(property => property.Name).Distinct(StringComparer.Ordinal).ToList();
         return names.Count == 0 ? "no properties" : $"the properties {string.Join(", ", names)}";
     }
 
     // The most derived type comes first, so that a property that hides another one is found. An interface also has the
     // properties of its base interfaces.
-    private static IEnumerable<PropertyInfo> Readable(Type type) =>
-        (type.IsInterface ? type.GetInterfaces().Prepend(type) : Bases(type))
+    private static IEnumerable<PropertyInfo> GetReadableProperties(Type type) =>
+        (type.IsInterface ? type.GetInterfaces().Prepend(type) : GetTypeHierarchy(type))
         .SelectMany(owner => owner.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.DeclaredOnly))
         .Where(property => property.GetMethod is { IsPublic: true } && property.GetIndexParameters().Length == 0);
 
-    private static IEnumerable<Type> Bases(Type? type)
+    private static IEnumerable<Type> GetTypeHierarchy(Type? type)
     {
         for (; type is not null; type = type.BaseType)
             yield return type;

@@ -25,7 +25,7 @@ internal sealed class RunningMessage : RunningRequest
     {
         (_locks, _message, _caller, Token) = (locks, message, caller, caller);
         (MessageType, Policy, IsFenced) = (locks.Settings.Type, locks.Settings.Policy, locks.IsFenced);
-        (Scope, Transactions) = (scope, ApplicationTransactions.Of(scope));
+        (Scope, Transactions) = (scope, ApplicationTransactions.From(scope));
     }
 
     /// <summary>Whether the request has taken its locks for the message inside of it.</summary>
@@ -86,7 +86,7 @@ internal sealed class RunningMessage : RunningRequest
 
     private async ValueTask<LockConflictException?> AcquireAsync(OpenTransaction? around)
     {
-        var names = _message is null ? null : _locks.NamesOf(_message, Scope);
+        var names = _message is null ? null : _locks.GetNames(_message, Scope);
         _missingValues = names?.MissingValues;
         if (names is not { All.Count: > 0 })
             return null;
@@ -94,13 +94,13 @@ internal sealed class RunningMessage : RunningRequest
         var attempt = await _locks.Acquirer.TryAcquireAsync(names, around, Transactions, _caller).ConfigureAwait(false);
         if (attempt.Lease is { } lease)
         {
-            Hold(names, lease);
+            AddLease(names, lease);
             _stop = CancellationTokenSource.CreateLinkedTokenSource(lease.LostWithReplacements(), _caller);
             Token = _stop.Token;
             await BeforeHandlerAsync(_caller).ConfigureAwait(false);
         }
 
-        if (attempt.Refused is not { } name)
+        if (attempt.ConflictingName is not { } name)
             return null;
 
         if (Policy!.Wait != TimeSpan.Zero && Transactions?.Lenders.FirstOrDefault(static lender => lender.HasFreeLease) is { } kept)
@@ -114,16 +114,16 @@ internal sealed class RunningMessage : RunningRequest
         if (Transaction?.Find(fenced) is { } open)
             return open.JoinAsync(() => work(Token));
 
-        _locks.CheckSetUpOnce(Scope!);
+        _locks.ValidateSetupOnce(Scope!);
         var run = new FencedRun(fenced, Scope!, Transaction);
         return run.RunAsync(Lease, other: null, WorkAndCommitAsync, Token);
 
         async Task<TResult> WorkAndCommitAsync()
         {
             var result = await work(Token).ConfigureAwait(false);
-            var isStopped = Token.IsCancellationRequested && !HttpCaller.HasHungUpOn(Scope!);
+            var isStopped = Token.IsCancellationRequested && !HttpCaller.HasClientDisconnected(Scope!);
             await run.CommitAsync(answer: null, isStopped ? Token : CancellationToken.None).ConfigureAwait(false);
-            foreach (var request in OfFlow())
+            foreach (var request in InCurrentFlow())
                 request.CommittedMessage ??= _message!.GetType();
             return result;
         }

@@ -12,14 +12,14 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     public async ValueTask<LockSetAttempt> TryAcquireAsync(IReadOnlyList<LockName> names, CancellationToken cancellationToken)
     {
-        var once = names.Count == 1 ? names : [.. names.Distinct()];
-        var wanted = once is [var only] ? Lock(only) : locks.AllOf([.. once.Select(Lock)]);
+        var distinctNames = names.Count == 1 ? names : [.. names.Distinct()];
+        var target = distinctNames is [var only] ? CreateLock(only) : locks.AllOf([.. distinctNames.Select(CreateLock)]);
         try
         {
-            var isSingleAttempt = once.Count == 1 && policy.Wait == TimeSpan.Zero;
-            var attempt = isSingleAttempt ? TryAtOnceAsync(wanted, cancellationToken) : WaitAsync(wanted, cancellationToken);
+            var isSingleAttempt = distinctNames.Count == 1 && policy.Wait == TimeSpan.Zero;
+            var attempt = isSingleAttempt ? TryWithoutWaitAsync(target, cancellationToken) : WaitAsync(target, cancellationToken);
             var lease = await attempt.ConfigureAwait(false);
-            return lease is null ? new LockSetAttempt(null, once[0]) : new LockSetAttempt(lease, null);
+            return lease is null ? new LockSetAttempt(null, distinctNames[0]) : new LockSetAttempt(lease, null);
         }
         catch (LockConflictException conflict)
         {
@@ -28,38 +28,38 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
     }
 
     // The most common conflict, on a single lock without a wait, doesn't incur the cost of an exception.
-    private static async ValueTask<ILockLease?> TryAtOnceAsync(IDistributedLock wanted, CancellationToken cancellationToken)
+    private static async ValueTask<ILockLease?> TryWithoutWaitAsync(IDistributedLock target, CancellationToken cancellationToken)
     {
         try
         {
-            var lease = await wanted.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
-            if (lease is null && MockedLock.IsGenerated(wanted))
-                return await MockedLock.FindGrantAsync(wanted, cancellationToken).ConfigureAwait(false);
+            var lease = await target.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+            if (lease is null && MockedLock.IsGenerated(target))
+                return await MockedLock.TryAcquireWithOtherMethodAsync(target, cancellationToken).ConfigureAwait(false);
             return lease;
         }
         catch (Exception failure) when (MockedLock.IsNotSetUp(failure))
         {
-            return await wanted.AcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+            return await target.AcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
         }
     }
 
     // Uses AcquireAsync, because only its exception identifies the lock that was held, and indicates whether a deadlock ended the wait.
-    private async ValueTask<ILockLease?> WaitAsync(IDistributedLock wanted, CancellationToken cancellationToken)
+    private async ValueTask<ILockLease?> WaitAsync(IDistributedLock target, CancellationToken cancellationToken)
     {
         ILockLease? lease;
         try
         {
-            lease = await wanted.AcquireAsync(policy.Wait, cancellationToken).ConfigureAwait(false);
+            lease = await target.AcquireAsync(policy.Wait, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (MockedLock.IsNotSetUp(failure))
         {
             lease = null;
         }
 
-        return lease ?? await wanted.TryAcquireAsync(policy.Wait, cancellationToken).ConfigureAwait(false);
+        return lease ?? await target.TryAcquireAsync(policy.Wait, cancellationToken).ConfigureAwait(false);
     }
 
-    private IDistributedLock Lock(LockName name) => policy switch
+    private IDistributedLock CreateLock(LockName name) => policy switch
     {
         { Permits: > 0 } => locks.Semaphore(name, policy.Permits, policy.Lease),
         { Mode: LockMode.Read } => locks.ReadLock(name, policy.Lease),
@@ -69,4 +69,4 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
 }
 
 /// <summary>The result of an acquire attempt: the lease of all locks, or the name of the lock that was still held at the timeout or deadlock.</summary>
-internal readonly record struct LockSetAttempt(ILockLease? Lease, LockName? Refused, LockDeadlockException? Deadlock = null);
+internal readonly record struct LockSetAttempt(ILockLease? Lease, LockName? ConflictingName, LockDeadlockException? Deadlock = null);

@@ -7,18 +7,18 @@ namespace RedisLocking.Core.Attributes.Policies;
 internal static class MockedLock
 {
     /// <summary>Determines whether a mocking library generated the lock. Only then can null from <c>TryAcquireAsync</c> mean "not configured".</summary>
-    public static bool IsGenerated(IDistributedLock wanted) => wanted.GetType().Assembly.IsDynamic;
+    public static bool IsGenerated(IDistributedLock target) => target.GetType().Assembly.IsDynamic;
 
     /// <summary>Determines whether a method threw because it isn't implemented, or because a strict Moq or FakeItEasy mock didn't expect the call.</summary>
     public static bool IsNotSetUp(Exception failure) =>
         failure is NotImplementedException or NotSupportedException || failure.GetType().Name is "MockException" or "ExpectationException";
 
     /// <summary>Returns the lease from <c>AcquireAsync</c>, or null if that method isn't configured to return one either.</summary>
-    public static async ValueTask<ILockLease?> FindGrantAsync(IDistributedLock wanted, CancellationToken cancellationToken)
+    public static async ValueTask<ILockLease?> TryAcquireWithOtherMethodAsync(IDistributedLock target, CancellationToken cancellationToken)
     {
         try
         {
-            var lease = await wanted.AcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+            var lease = await target.AcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
 
             // Some libraries return a dummy lease from a method that isn't configured. It must not override a configured conflict.
             return lease is { Name: not null } ? lease : null;

@@ -48,11 +48,11 @@ internal sealed class RequestNames(ValueRules rules)
     }
 
     /// <summary>Adds the names that the request acquired before model binding, and treats them as legacy names.</summary>
-    public void Succeed(RequestNames guessed)
+    public void IncludePrevious(RequestNames previous)
     {
-        _respelled = [.. Current.Where(name => !guessed.Current.Contains(name) || guessed.IsRespelled(name))];
+        _respelled = [.. Current.Where(name => !previous.Current.Contains(name) || previous.IsRespelled(name))];
         _all.RemoveRange(_current, _all.Count - _current);
-        _all.AddRange(guessed.All);
+        _all.AddRange(previous.All);
     }
 
     public void Add(LockName name) => _all.Insert(_current++, name);
@@ -66,10 +66,10 @@ internal sealed class RequestNames(ValueRules rules)
         var texts = Array.ConvertAll(values, static value => value.Text);
         if (Array.Exists(values, static value => value.Elements is not null))
             AddEachElement(template, values, texts);
-        else if (Array.TrueForAll(values, static value => value.Text == value.Former))
+        else if (Array.TrueForAll(values, static value => value.Text == value.LegacyText))
             Add(rules.Format(template, texts));
         else
-            AddBoth(template, values, texts);
+            AddCanonicalAndLegacy(template, values, texts);
     }
 
     private bool TrySkip(LockTemplate template, PlaceholderValue[] values)
@@ -124,25 +124,25 @@ internal sealed class RequestNames(ValueRules rules)
     }
 
     // One valid spelling is sufficient. For example, a GUID can be sent in braces, and the text of a custom type can contain braces.
-    private void AddBoth(LockTemplate template, PlaceholderValue[] values, string?[] texts)
+    private void AddCanonicalAndLegacy(LockTemplate template, PlaceholderValue[] values, string?[] texts)
     {
-        var former = TryFormat(template, Array.ConvertAll(values, static value => value.Former));
-        var isSpelling = former is not null && !Array.Exists(values, static value => value.IsOtherValue);
-        var name = isSpelling ? TryFormat(template, texts) ?? former! : rules.Format(template, texts);
+        var legacyName = TryFormat(template, Array.ConvertAll(values, static value => value.LegacyText));
+        var isSameValue = legacyName is not null && !Array.Exists(values, static value => value.IsOtherValue);
+        var name = isSameValue ? TryFormat(template, texts) ?? legacyName! : rules.Format(template, texts);
         Add(name);
-        if (former is null || former == name)
+        if (legacyName is null || legacyName == name)
             return;
 
         (_respelled ??= []).Add(name);
-        _all.Add(former);
+        _all.Add(legacyName);
     }
 }
 
 /// <summary>Represents the value of a placeholder. Both strings are null if the request has no value.</summary>
 /// <param name="Text">The canonical text, as <see cref="ValueText"/> formats it.</param>
-/// <param name="Former">The text that versions before 0.4 use.</param>
+/// <param name="LegacyText">The text that versions before 0.4 use.</param>
 /// <param name="IsOtherValue">Whether the two strings might be different values. The legacy text then can't replace an invalid canonical text.</param>
-internal readonly record struct PlaceholderValue(string? Text, string? Former, bool IsOtherValue = false)
+internal readonly record struct PlaceholderValue(string? Text, string? LegacyText, bool IsOtherValue = false)
 {
     /// <summary>The canonical text of each element if the value is a list of two or more, otherwise null. <see cref="Text"/> is the first element.</summary>
     public string?[]? Elements { get; init; }
@@ -153,7 +153,7 @@ internal readonly record struct PlaceholderValue(string? Text, string? Former, b
     public bool IsMissing => string.IsNullOrWhiteSpace(Text);
 
     /// <summary>Creates a value that has only one spelling.</summary>
-    public static PlaceholderValue Of(string? text) => new(text, text);
+    public static PlaceholderValue FromText(string? text) => new(text, text);
 }
 
 /// <summary>A placeholder that a request has no value for.</summary>

@@ -6,7 +6,7 @@ namespace RedisLocking.Core.Attributes.Policies;
 internal readonly record struct ValueRules(WhenValueIsMissing WhenMissing, bool AcceptsAny = false)
 {
     /// <summary>Whether a request without a valid lock name is left to the application's model binding and validation.</summary>
-    public bool RefusesNothing => AcceptsAny && WhenMissing is WhenValueIsMissing.Proceed;
+    public bool NeverRejects => AcceptsAny && WhenMissing is WhenValueIsMissing.Proceed;
 
     /// <summary>See <see cref="LockedAttribute.OptionalValues"/>.</summary>
     public IReadOnlyList<string>? OptionalValues { get; init; }

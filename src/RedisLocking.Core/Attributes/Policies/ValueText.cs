@@ -10,14 +10,14 @@ internal static class ValueText
 {
     private static readonly CultureInfo Invariant = CultureInfo.InvariantCulture;
 
-    public static string? Of(object value) => value switch
+    public static string? Format(object value) => value switch
     {
         bool flag => flag ? "true" : "false",
         0m or 0d or 0f => "0",
         decimal number => number.ToString("0.############################", Invariant),
-        DateTime { Kind: DateTimeKind.Local } time => Of(time.ToUniversalTime()),
+        DateTime { Kind: DateTimeKind.Local } time => Format(time.ToUniversalTime()),
         DateTime time => DateTime.SpecifyKind(time, DateTimeKind.Utc).ToString("O", Invariant),
-        DateTimeOffset time => Of(time.UtcDateTime),
+        DateTimeOffset time => Format(time.UtcDateTime),
         DateOnly or TimeOnly => ((IFormattable)value).ToString("O", Invariant),
         IFormattable formattable => formattable.ToString(format: null, Invariant),
         _ => value.ToString(),
@@ -27,7 +27,7 @@ internal static class ValueText
     /// Determines whether the type has a custom text format. The generated <c>ToString</c> of a record doesn't qualify, because it changes when a
     /// property is added.
     /// </summary>
-    public static bool ExistsFor([DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicMethods)] Type type) =>
+    public static bool HasCustomFormat([DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicMethods)] Type type) =>
         type.IsAssignableTo(typeof(IFormattable))
         || (type.GetMethod(nameof(ToString), Type.EmptyTypes) is { } method
             && method.DeclaringType != typeof(object)

@@ -9,35 +9,35 @@ namespace RedisLocking.Core.Attributes.Providers;
 internal static class LockedServices
 {
     /// <param name="registrations">The services of the application.</param>
-    /// <param name="ofEndpoints">The metadata of all endpoints, because a service method can be an endpoint handler.</param>
-    public static IEnumerable<AttributeWithoutReader> Find(IServiceCollection registrations, IEnumerable<(object Endpoint, object Item)> ofEndpoints) =>
+    /// <param name="endpointMetadata">The metadata of all endpoints, because a service method can be an endpoint handler.</param>
+    public static IEnumerable<AttributeWithoutReader> Find(IServiceCollection registrations, IEnumerable<(object Endpoint, object Item)> endpointMetadata) =>
         from member in FindMembers(registrations)
-        where !ofEndpoints.Any(one => member.HasTemplatesOf(one.Item as LockedAttribute))
+        where !endpointMetadata.Any(entry => member.HasTemplatesOf(entry.Item as LockedAttribute))
         select new AttributeWithoutReader(AttributePlaces.Services, AttributeWithoutReader.Locked, member.Problem);
 
     /// <summary>Finds all service classes and methods that have the attribute, including those that are endpoint handlers.</summary>
     public static IEnumerable<LockedServiceMember> FindMembers(IServiceCollection registrations) =>
-        from type in registrations.SelectMany(TypesOf).OfType<Type>().Distinct()
-        where AssemblyUses.Of(type.Assembly)?.Names(nameof(LockedAttribute)) is true && !HasOwnCheck(type)
-        from member in MembersOf(type)
+        from type in registrations.SelectMany(GetTypes).OfType<Type>().Distinct()
+        where AssemblyUses.Get(type.Assembly)?.References(nameof(LockedAttribute)) is true && !IsValidatedByAdapter(type)
+        from member in GetMembers(type)
         let locked = member.GetCustomAttribute<LockedAttribute>()
         where locked is not null
         select new LockedServiceMember(type, member, locked);
 
-    private static Type?[] TypesOf(ServiceDescriptor service) => service.IsKeyedService
+    private static Type?[] GetTypes(ServiceDescriptor service) => service.IsKeyedService
         ? [service.ServiceType, service.KeyedImplementationType, service.KeyedImplementationInstance?.GetType()]
         : [service.ServiceType, service.ImplementationType, service.ImplementationInstance?.GetType()];
 
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A method that is trimmed is never called.")]
-    private static MemberInfo[] MembersOf(Type type) => [type, .. type.GetMethods(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance)];
+    private static MemberInfo[] GetMembers(Type type) => [type, .. type.GetMethods(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance)];
 
     // Controllers, pages, and MediatR requests and handlers are validated by their adapters.
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "An interface that is trimmed is never called.")]
-    private static bool HasOwnCheck(Type? type) =>
+    private static bool IsValidatedByAdapter(Type? type) =>
         type is not null
         && (type.Namespace?.StartsWith("Microsoft.AspNetCore.Mvc", StringComparison.Ordinal) is true
             || type.GetInterfaces().Any(static implemented => implemented.Namespace is "MediatR")
-            || HasOwnCheck(type.BaseType));
+            || IsValidatedByAdapter(type.BaseType));
 }
 
 /// <summary>A service class, or one of its methods, that has <c>[Locked]</c>.</summary>

@@ -52,20 +52,20 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
         ArgumentNullException.ThrowIfNull(message);
         ArgumentNullException.ThrowIfNull(work);
         var type = message.GetType();
-        if (!_byType.TryGetValue(type, out var ofType))
+        if (!_byType.TryGetValue(type, out var typeLocks))
         {
-            ofType = _byType.GetOrAdd(type, MessageTypeLocks.Find(type, locks, policies, _logger, root));
-            if (LockedMessage.WrapsNoMessage(type))
+            typeLocks = _byType.GetOrAdd(type, MessageTypeLocks.Find(type, locks, policies, _logger, root));
+            if (LockedMessage.HasInvalidInner(type))
                 _logger?.WrapsNoMessage(type.Name);
         }
 
-        if (scope is null && ofType is { IsFenced: true })
+        if (scope is null && typeLocks is { IsFenced: true })
         {
             throw new LockedMessageException(
                 type,
                 "it is [Fenced], which needs the scoped services of its handler; call RunAsync(message, services, work) from a scoped behavior or filter");
         }
 
-        return ofType is null ? work(cancellationToken) : ofType.Begin(message, scope, cancellationToken).HandleAsync(work, onConflict: null);
+        return typeLocks is null ? work(cancellationToken) : typeLocks.Begin(message, scope, cancellationToken).HandleAsync(work, onConflict: null);
     }
 }

@@ -10,11 +10,11 @@ namespace RedisLocking.Core.Attributes.Providers;
 /// <summary>Registers the services that accompany every non-keyed <see cref="ILockProvider"/>.</summary>
 internal static class ProviderServices
 {
-    private static readonly Func<IServiceProvider, IAnswerStore> StoreOfProvider =
+    private static readonly Func<IServiceProvider, IAnswerStore> ProviderStoreFactory =
         static provider => provider.GetRequiredService<Func<IServiceProvider, IAnswerStore>>()(provider);
 
     /// <summary>Determines whether an <see cref="IAnswerStore"/> registration was added by a lock provider rather than by the application.</summary>
-    public static bool IsStoreOfProvider(ServiceDescriptor store) => ReferenceEquals(store.ImplementationFactory, StoreOfProvider);
+    public static bool IsProviderStore(ServiceDescriptor store) => ReferenceEquals(store.ImplementationFactory, ProviderStoreFactory);
 
     /// <summary>Gets the lock provider's idempotency store, even if the application uses another one. Returns null if the provider has none.</summary>
     public static IAnswerStore? FindStore(IServiceProvider services) =>
@@ -23,14 +23,14 @@ internal static class ProviderServices
             : null;
 
     /// <param name="services">The service collection.</param>
-    /// <param name="answers">
+    /// <param name="storeFactory">
     /// Returns the provider's idempotency store. It's used only if the application doesn't register one, before or after this call.
     /// </param>
-    public static void Add(IServiceCollection services, Func<IServiceProvider, IAnswerStore> answers)
+    public static void Add(IServiceCollection services, Func<IServiceProvider, IAnswerStore> storeFactory)
     {
         // A later provider replaces this factory, and leaves the IAnswerStore registration unchanged.
-        services.AddSingleton<Func<IServiceProvider, IAnswerStore>>(answers);
-        services.TryAddSingleton(StoreOfProvider);
+        services.AddSingleton<Func<IServiceProvider, IAnswerStore>>(storeFactory);
+        services.TryAddSingleton(ProviderStoreFactory);
 
         ScopeIdentity.Add(services);
         services.TryAddSingleton<ILockLeaseAccessor, LockLeaseAccessor>();

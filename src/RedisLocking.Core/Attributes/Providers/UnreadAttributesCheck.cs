@@ -16,20 +16,20 @@ internal sealed class UnreadAttributesCheck(
     IServiceProvider services, IEnumerable<AttributeWithoutReader> beforeStart, IEnumerable<AttributeWithoutReader> afterStart) : IHostedLifecycleService
 {
     public static void AddForEndpoints(IServiceCollection services) =>
-        services.AddSingleton<IHostedService>(static provider => new UnreadAttributesCheck(provider, [], OnEndpoints(provider)));
+        services.AddSingleton<IHostedService>(static provider => new UnreadAttributesCheck(provider, [], FindOnEndpoints(provider)));
 
     public static void AddForRequests(IServiceCollection services) =>
-        services.AddSingleton<IHostedService>(provider => new UnreadAttributesCheck(provider, OnRequests(services, provider), []));
+        services.AddSingleton<IHostedService>(provider => new UnreadAttributesCheck(provider, FindOnRequests(services, provider), []));
 
     public static void AddForServices(IServiceCollection services) =>
         services.AddSingleton<IHostedService>(
-            provider => new UnreadAttributesCheck(provider, [], LockedServices.Find(services, MetadataOfEndpoints(provider))));
+            provider => new UnreadAttributesCheck(provider, [], LockedServices.Find(services, GetEndpointMetadata(provider))));
 
-    public Task StartingAsync(CancellationToken cancellationToken) => RefuseAsync(beforeStart);
+    public Task StartingAsync(CancellationToken cancellationToken) => ThrowIfUnhandledAsync(beforeStart);
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StartedAsync(CancellationToken cancellationToken) => RefuseAsync(afterStart);
+    public Task StartedAsync(CancellationToken cancellationToken) => ThrowIfUnhandledAsync(afterStart);
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -37,13 +37,13 @@ internal sealed class UnreadAttributesCheck(
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private Task RefuseAsync(IEnumerable<AttributeWithoutReader> attributes)
+    private Task ThrowIfUnhandledAsync(IEnumerable<AttributeWithoutReader> attributes)
     {
-        AttributeWithoutReader.Refuse(services, attributes);
+        AttributeWithoutReader.ThrowIfUnhandled(services, attributes);
         return Task.CompletedTask;
     }
 
-    private static IEnumerable<(object Endpoint, object Item)> MetadataOfEndpoints(IServiceProvider services)
+    private static IEnumerable<(object Endpoint, object Item)> GetEndpointMetadata(IServiceProvider services)
     {
         var endpoints = Type.GetType("Microsoft.AspNetCore.Routing.EndpointDataSource, Microsoft.AspNetCore.Routing")?.GetProperty("Endpoints");
         var metadata = Type.GetType("Microsoft.AspNetCore.Http.Endpoint, Microsoft.AspNetCore.Http.Abstractions")?.GetProperty("Metadata");
@@ -57,21 +57,21 @@ internal sealed class UnreadAttributesCheck(
         }
     }
 
-    private static IEnumerable<AttributeWithoutReader> OnEndpoints(IServiceProvider services) =>
-        from one in MetadataOfEndpoints(services)
-        where one.Item is LockedAttribute or IFencedWork
-        let name = one.Item is IFencedWork ? AttributeWithoutReader.Fenced : AttributeWithoutReader.Locked
-        select AttributeWithoutReader.OnEndpoint(name, one.Endpoint, Remedy(services, AttributeWithoutReader.AddEndpoints, "RedisLocking.AspNetCore"));
+    private static IEnumerable<AttributeWithoutReader> FindOnEndpoints(IServiceProvider services) =>
+        from entry in GetEndpointMetadata(services)
+        where entry.Item is LockedAttribute or IFencedWork
+        let name = entry.Item is IFencedWork ? AttributeWithoutReader.Fenced : AttributeWithoutReader.Locked
+        select AttributeWithoutReader.OnEndpoint(name, entry.Endpoint, FormatRemedy(services, AttributeWithoutReader.AddEndpoints, "RedisLocking.AspNetCore"));
 
-    private static IEnumerable<AttributeWithoutReader> OnRequests(IServiceCollection registrations, IServiceProvider services) =>
+    private static IEnumerable<AttributeWithoutReader> FindOnRequests(IServiceCollection registrations, IServiceProvider services) =>
         from registration in registrations
         let handler = registration.ServiceType
         where handler is { IsConstructedGenericType: true, Namespace: "MediatR" }
         where handler.Name is "IRequestHandler`1" or "IRequestHandler`2" or "IStreamRequestHandler`2"
         let request = handler.GenericTypeArguments[0]
         where request.HasLock()
-        select AttributeWithoutReader.OnRequest(request, Remedy(services, AttributeWithoutReader.AddRequests, "RedisLocking.MediatR"));
+        select AttributeWithoutReader.OnRequest(request, FormatRemedy(services, AttributeWithoutReader.AddRequests, "RedisLocking.MediatR"));
 
-    private static string Remedy(IServiceProvider services, string call, string package) =>
-        RecommendedSetUp.IsIn(services) ? $"Add the package {package}." : $"{call} Both require the package {package}.";
+    private static string FormatRemedy(IServiceProvider services, string call, string package) =>
+        RecommendedSetUp.IsRegistered(services) ? $"Add the package {package}." : $"{call} Both require the package {package}.";
 }

@@ -10,22 +10,22 @@ internal static class ApplicationReaders
 {
     // Skips assemblies that don't reference the declaration, because loading their attributes might fail.
     public static bool AreDeclared(AttributePlaces place) =>
-        Assemblies()
-            .Where(assembly => AssemblyUses.Of(assembly)?.Names(nameof(ReadsLockAttributesAttribute)) ?? true)
+        GetApplicationAssemblies()
+            .Where(assembly => AssemblyUses.Get(assembly)?.References(nameof(ReadsLockAttributesAttribute)) ?? true)
             .SelectMany(assembly => assembly.GetCustomAttributes<ReadsLockAttributesAttribute>())
             .Any(declaration => declaration.Places.HasFlag(place));
 
     /// <summary>Returns the name of an assembly that appears to read the attribute, or null if there's none.</summary>
     public static string? Find(AttributePlaces place, string attribute) =>
-        Assemblies().FirstOrDefault(assembly => AssemblyUses.Of(assembly) is { } uses && Reads(uses, place, attribute))?.GetName().Name;
+        GetApplicationAssemblies().FirstOrDefault(assembly => AssemblyUses.Get(assembly) is { } uses && Reads(uses, place, attribute))?.GetName().Name;
 
     // An application's MediatR behavior can also wrap a built-in locking behavior.
     private static bool Reads(AssemblyUses uses, AttributePlaces place, string attribute) =>
         uses.Reads($"{attribute}Attribute")
         || ((place, attribute) is (AttributePlaces.MediatRRequests, AttributeWithoutReader.Locked)
-            && (uses.Reads("ILockedRequest") || uses.Names("LockingBehavior`2") || uses.Names("LockingStreamBehavior`2")));
+            && (uses.Reads("ILockedRequest") || uses.References("LockingBehavior`2") || uses.References("LockingStreamBehavior`2")));
 
-    private static IEnumerable<Assembly> Assemblies() =>
+    private static IEnumerable<Assembly> GetApplicationAssemblies() =>
         AppDomain.CurrentDomain.GetAssemblies().Where(static assembly =>
             !assembly.IsDynamic
             && assembly.GetName().Name

@@ -8,17 +8,17 @@ namespace RedisLocking.Core.Attributes.SetUp;
 /// <summary>Inspects the metadata of an assembly to determine how it uses the types in the <c>RedisLocking</c> namespace and database drivers.</summary>
 internal sealed class AssemblyUses
 {
-    private static readonly ConditionalWeakTable<Assembly, AssemblyUses?> Known = [];
+    private static readonly ConditionalWeakTable<Assembly, AssemblyUses?> Cache = [];
 
-    private readonly Dictionary<EntityHandle, string> _named;
+    private readonly Dictionary<EntityHandle, string> _referenced;
     private readonly HashSet<string> _read;
 
     private AssemblyUses(MetadataReader metadata)
     {
-        _named = metadata.TypeReferences
+        _referenced = metadata.TypeReferences
             .Where(type => metadata.StringComparer.Equals(metadata.GetTypeReference(type).Namespace, "RedisLocking"))
             .ToDictionary(EntityHandle (type) => type, type => metadata.GetString(metadata.GetTypeReference(type).Name));
-        _read = _named.Count == 0 ? [] : [.. OwnersOfGetters(metadata).Concat(TypeArguments(metadata)).Where(_named.ContainsKey).Select(type => _named[type])];
+        _read = _referenced.Count == 0 ? [] : [.. GetGetterDeclaringTypes(metadata).Concat(GetTypeArguments(metadata)).Where(_referenced.ContainsKey).Select(type => _referenced[type])];
         Openers = FindOpeners(metadata);
     }
 
@@ -26,13 +26,13 @@ internal sealed class AssemblyUses
     public IReadOnlyList<string> Openers { get; }
 
     /// <summary>Gets the cached result for an assembly. Returns null under Native AOT, which doesn't retain this metadata.</summary>
-    public static unsafe AssemblyUses? Of(Assembly assembly) =>
+    public static unsafe AssemblyUses? Get(Assembly assembly) =>
         RuntimeFeature.IsDynamicCodeSupported
-            ? Known.GetValue(
+            ? Cache.GetValue(
                 assembly, static assembly => assembly.TryGetRawMetadata(out var bytes, out var length) ? new(new MetadataReader(bytes, length)) : null)
             : null;
 
-    public bool Names(string type) => _named.ContainsValue(type);
+    public bool References(string type) => _referenced.ContainsValue(type);
 
     /// <summary>
     /// Determines whether the assembly reads a property of the type, or uses it as a type argument, as in <c>GetMetadata&lt;T&gt;()</c>. Applying an
@@ -48,23 +48,23 @@ internal sealed class AssemblyUses
             let method = metadata.GetString(member.Name)
             where method is "OpenConnection" or "OpenConnectionAsync" or "CreateConnection" or "CreateCommand" or "CreateBatch"
             where member.Parent.Kind == HandleKind.TypeReference
-            let type = NameOf((TypeReferenceHandle)member.Parent)
+            let type = GetName((TypeReferenceHandle)member.Parent)
             where type is "DbProviderFactory" or "DbDataSource" or "NpgsqlDataSource" or "MySqlDataSource"
             select $"{type}.{method}";
-        var classes = metadata.TypeReferences.Select(NameOf)
+        var classes = metadata.TypeReferences.Select(GetName)
             .Where(type => type is "NpgsqlConnection" or "MySqlConnection" or "SqliteConnection" or "SqlConnection");
         return [.. methods, .. classes];
 
-        string NameOf(TypeReferenceHandle type) => metadata.GetString(metadata.GetTypeReference(type).Name);
+        string GetName(TypeReferenceHandle type) => metadata.GetString(metadata.GetTypeReference(type).Name);
     }
 
-    private static IEnumerable<EntityHandle> OwnersOfGetters(MetadataReader metadata) =>
+    private static IEnumerable<EntityHandle> GetGetterDeclaringTypes(MetadataReader metadata) =>
         metadata.MemberReferences.Select(metadata.GetMemberReference)
             .Where(member => metadata.StringComparer.StartsWith(member.Name, "get_"))
             .Select(member => member.Parent);
 
     // A MethodSpec signature consists of a header, the number of type arguments, and their types (ECMA-335, II.23.2.15).
-    private static IEnumerable<EntityHandle> TypeArguments(MetadataReader metadata)
+    private static IEnumerable<EntityHandle> GetTypeArguments(MetadataReader metadata)
     {
         for (var row = 1; row <= metadata.GetTableRowCount(TableIndex.MethodSpec); row++)
         {

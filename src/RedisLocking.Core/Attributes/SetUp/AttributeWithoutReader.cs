@@ -21,22 +21,22 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
         new(AttributePlaces.Endpoints, name, $"The endpoint '{endpoint}' is [{name}], but nothing is registered that reads the attribute. {remedy}");
 
     public static AttributeWithoutReader OnRequest(Type request, string remedy = AddRequests) => new(
-        AttributePlaces.MediatRRequests, NameOn(request),
-        $"The request {request.FullName} is [{NameOn(request)}], but the pipeline of MediatR takes no locks. {remedy}");
+        AttributePlaces.MediatRRequests, GetAttributeName(request),
+        $"The request {request.FullName} is [{GetAttributeName(request)}], but the pipeline of MediatR takes no locks. {remedy}");
 
     /// <summary>Gets the name of the attribute to report for a type that requires a lock.</summary>
-    public static string NameOn(Type type) => type.IsFenced() ? Fenced : Locked;
+    public static string GetAttributeName(Type type) => type.IsFenced() ? Fenced : Locked;
 
     /// <exception cref="InvalidOperationException">At least one attribute has no effect. The message lists all of them.</exception>
-    public static void Refuse(IServiceProvider services, params IEnumerable<AttributeWithoutReader> attributes)
+    public static void ThrowIfUnhandled(IServiceProvider services, params IEnumerable<AttributeWithoutReader> attributes)
     {
-        var errors = attributes.Distinct().Select(attribute => attribute.FindRefusal(services)).OfType<string>().ToList();
+        var errors = attributes.Distinct().Select(attribute => attribute.FindError(services)).OfType<string>().ToList();
         if (errors.Count > 0)
             throw new InvalidOperationException(string.Join(Environment.NewLine, errors));
     }
 
     /// <summary>Returns the error message, or null if the application reads the attribute. If it only appears to read it, a warning is logged.</summary>
-    public string? FindRefusal(IServiceProvider services)
+    public string? FindError(IServiceProvider services)
     {
         // Application code that acquires the locks doesn't begin fenced transactions.
         if (Name == Fenced)
@@ -44,11 +44,11 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
         if (ApplicationReaders.AreDeclared(Place))
             return null;
 
-        var refusal = $"{Problem} If your own code reads the attribute, declare that: [assembly: ReadsLockAttributes(AttributePlaces.{Place})].";
-        if (RecommendedSetUp.IsIn(services) || ApplicationReaders.Find(Place, Name) is not { } reader)
-            return refusal;
+        var error = $"{Problem} If your own code reads the attribute, declare that: [assembly: ReadsLockAttributes(AttributePlaces.{Place})].";
+        if (RecommendedSetUp.IsRegistered(services) || ApplicationReaders.Find(Place, Name) is not { } reader)
+            return error;
 
-        services.GetService<ILoggerFactory>()?.CreateLogger(SetUpLog.Category).LeftToApplication(reader, refusal);
+        services.GetService<ILoggerFactory>()?.CreateLogger(SetUpLog.Category).LeftToApplication(reader, error);
         return null;
     }
 }

@@ -8,5 +8,5 @@ internal static class BuildTime
     /// Gets whether Microsoft.Extensions.ApiDescription.Server or Swashbuckle started the application only to generate its OpenAPI document. The
     /// application then serves no requests, and the Redis address might not be configured.
     /// </summary>
-    public static bool IsNow { get; } = Assembly.GetEntryAssembly()?.GetName().Name is "GetDocument.Insider" or "dotnet-swagger";
+    public static bool IsGeneratingDocument { get; } = Assembly.GetEntryAssembly()?.GetName().Name is "GetDocument.Insider" or "dotnet-swagger";
 }

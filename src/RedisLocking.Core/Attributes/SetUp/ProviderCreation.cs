@@ -19,7 +19,7 @@ internal sealed class ProviderCreation(object? key, bool callsApplication)
     /// </summary>
     public static void IfReady(IServiceProvider services, Action step, object? key = null)
     {
-        var isSkipped = Find(services, key) is { } creation && (creation._mayBlock || BuildTime.IsNow);
+        var isSkipped = Find(services, key) is { } creation && (creation._mayBlock || BuildTime.IsGeneratingDocument);
         if (!isSkipped)
             step();
     }

@@ -11,7 +11,7 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
     public Task RunAsync(Func<Task> work)
     {
         ArgumentNullException.ThrowIfNull(work);
-        var transaction = RunningRequest.TransactionOfFlow;
+        var transaction = RunningRequest.CurrentTransaction;
         var isApplicationManaged = transaction?.IsJoined ?? (IsInScope() || RunningRequest.Innermost is { Transactions.IsAnyOpen: true });
         if (isApplicationManaged)
         {
@@ -20,7 +20,7 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
                 + "Run the work after that commit, or let [Fenced] begin the transaction.");
         }
 
-        return transaction is null ? work() : transaction.LaterWork.AddAsync(() => RunOrLogAsync(work));
+        return transaction is null ? work() : transaction.AfterCommitCallbacks.AddAsync(() => RunOrLogAsync(work));
     }
 
     // Transaction.Current throws in a scope that is completed but not yet disposed. Such a scope hasn't committed yet.

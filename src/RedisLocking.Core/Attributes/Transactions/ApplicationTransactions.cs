@@ -10,9 +10,9 @@ namespace RedisLocking.Core.Attributes.Transactions;
 /// </summary>
 internal abstract class ApplicationTransactions(TimeProvider time)
 {
-    private static readonly ConcurrentDictionary<Transaction, KeptLeases> KeptByAmbient = new();
+    private static readonly ConcurrentDictionary<Transaction, DeferredLeaseSet> LeasesByTransaction = new();
 
-    private ImmutableList<KeptLeases> _noted = [];
+    private ImmutableList<DeferredLeaseSet> _tracked = [];
 
     /// <summary>Gets the transaction of the current <see cref="TransactionScope"/>, or null if there is none or the scope is already completed.</summary>
     public static Transaction? Ambient
@@ -31,42 +31,42 @@ internal abstract class ApplicationTransactions(TimeProvider time)
     }
 
     /// <summary>Gets the collection to which a completing request transfers its leases, or null if no open transaction is known.</summary>
-    public KeptLeases? Kept => Noted().LastOrDefault(kept => !kept.IsForSave) ?? KeptByScope;
+    public DeferredLeaseSet? DeferredLeases => GetTracked().LastOrDefault(kept => !kept.IsForSave) ?? DeferredByScope;
 
     /// <summary>Gets the leases whose release is deferred until the current <see cref="TransactionScope"/> ends, or null if there is no scope.</summary>
-    public static KeptLeases? KeptByScope => Ambient is { } ambient ? KeptBy(ambient) : null;
+    public static DeferredLeaseSet? DeferredByScope => Ambient is { } ambient ? GetOrCreateForScope(ambient) : null;
 
     /// <summary>Gets the collections from which a request can borrow the leases of previous requests.</summary>
-    public KeptLeases[] Lenders => [.. KeptByScope is { } ambient ? Noted().Append(ambient).Distinct() : Noted()];
+    public DeferredLeaseSet[] Lenders => [.. DeferredByScope is { } ambient ? GetTracked().Append(ambient).Distinct() : GetTracked()];
 
     public TimeProvider Time => time;
 
     /// <summary>Whether a context of the scope has an open transaction.</summary>
     public abstract bool IsAnyOpen { get; }
 
-    public static ApplicationTransactions? Of(IServiceProvider? scope) => (ApplicationTransactions?)Find(scope, typeof(ApplicationTransactions));
+    public static ApplicationTransactions? From(IServiceProvider? scope) => (ApplicationTransactions?)Find(scope, typeof(ApplicationTransactions));
 
     /// <summary>
     /// Call this in the async flow of a request that has acquired a lease, before its handler runs. It throws if the lease is rejected in an open
     /// transaction.
     /// </summary>
-    public abstract void NoteStart(RunningRequest request);
+    public abstract void OnRequestStarted(RunningRequest request);
 
-    /// <summary>Call this after <see cref="NoteStart"/> and before the handler, for work that accesses the database.</summary>
+    /// <summary>Call this after <see cref="OnRequestStarted"/> and before the handler, for work that accesses the database.</summary>
     public abstract Task BeforeHandlerAsync(CancellationToken cancellationToken);
 
     /// <summary>Tracks a collection to which a request has transferred its lease, so that later requests for the same lock can borrow it.</summary>
-    public void Note(KeptLeases kept) =>
-        ImmutableInterlocked.Update(ref _noted, static (noted, added) => noted.RemoveAll(other => other == added || other.HasEnded).Add(added), kept);
+    public void Track(DeferredLeaseSet kept) =>
+        ImmutableInterlocked.Update(ref _tracked, static (tracked, added) => tracked.RemoveAll(other => other == added || other.HasEnded).Add(added), kept);
 
     /// <summary>Releases the leases that are waiting for a save. Call this when no code will save anymore, even though the scope isn't disposed yet.</summary>
-    public Task ReleaseUnsavedAsync() => Task.WhenAll(Noted().Where(kept => kept.IsForSave).Select(kept => kept.ReleaseAsync()));
+    public Task ReleaseUnsavedAsync() => Task.WhenAll(GetTracked().Where(kept => kept.IsForSave).Select(kept => kept.ReleaseAsync()));
 
     /// <summary>Creates a collection for leases that wait for a save. The wait is limited, because a scope can last for hours without saving.</summary>
-    public KeptLeases KeepForSave(TimeSpan limit)
+    public DeferredLeaseSet DeferUntilSave(TimeSpan limit)
     {
-        var kept = KeptLeases.ForSave(time, limit);
-        Note(kept);
+        var kept = DeferredLeaseSet.ForSave(time, limit);
+        Track(kept);
         return kept;
     }
 
@@ -82,18 +82,18 @@ internal abstract class ApplicationTransactions(TimeProvider time)
         }
     }
 
-    private IEnumerable<KeptLeases> Noted() => _noted.IsEmpty ? [] : _noted.Where(kept => !kept.HasEnded);
+    private IEnumerable<DeferredLeaseSet> GetTracked() => _tracked.IsEmpty ? [] : _tracked.Where(kept => !kept.HasEnded);
 
-    private static KeptLeases KeptBy(Transaction ambient)
+    private static DeferredLeaseSet GetOrCreateForScope(Transaction ambient)
     {
-        var added = new KeptLeases();
-        var kept = KeptByAmbient.GetOrAdd(ambient, added);
+        var added = new DeferredLeaseSet();
+        var kept = LeasesByTransaction.GetOrAdd(ambient, added);
         if (kept == added)
         {
             // Don't wait for the release, because the event is raised while the transaction holds an internal lock.
             ambient.TransactionCompleted += (sender, completed) =>
             {
-                KeptByAmbient.TryRemove(ambient, out _);
+                LeasesByTransaction.TryRemove(ambient, out _);
                 _ = kept.ReleaseAsync();
             };
         }

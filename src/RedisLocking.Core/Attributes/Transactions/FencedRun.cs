@@ -33,9 +33,9 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
         }
         catch (Exception failure) when (_handler is null && guard is not null && DatabaseErrors.IsOutage(failure))
         {
-            throw OpenTransaction.Unavailable(guard, failure);
+            throw OpenTransaction.CreateUnavailableException(guard, failure);
         }
-        catch (Exception failure) when (Transaction?.FindLossBehind(failure) is { } lost)
+        catch (Exception failure) when (Transaction?.FindCausingLoss(failure) is { } lost)
         {
             throw new LockLostException(
                 lost.Name, $"The lease of lock '{lost.Name}' was lost while its request was handled. Nothing is committed.", failure);
@@ -45,8 +45,8 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
             if (Transaction is { } ended)
             {
                 // The handler's request completes last, so that a task that outlives the handler encounters neither the transaction nor its locks.
-                await _handler!.RunAsync(() => outer is null ? ended.Kept.ReleaseAsync() : Task.CompletedTask).ConfigureAwait(false);
-                await ended.LaterWork.EndAsync(ended.HasCommitted).ConfigureAwait(false);
+                await _handler!.RunAsync(() => outer is null ? ended.DeferredLeases.ReleaseAsync() : Task.CompletedTask).ConfigureAwait(false);
+                await ended.AfterCommitCallbacks.EndAsync(ended.HasCommitted).ConfigureAwait(false);
             }
         }
 
@@ -71,7 +71,7 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
         }
     }
 
-    /// <inheritdoc cref="IAnswerMarker.MarkAsync"/>
+    /// <inheritdoc cref="IUnknownOutcomeMarker.MarkAsync"/>
     public Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => Transaction!.MarkAsync(outcomeUnknown, cancellationToken);
 
     /// <inheritdoc cref="OpenTransaction.CommitAsync"/>
@@ -84,7 +84,7 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
     // A second transaction with the same guard would deadlock: it would wait for the first one, which is waiting for it.
     private void ThrowIfGuardsOtherScope(ILockLease lease)
     {
-        foreach (var request in RunningRequest.OfFlow())
+        foreach (var request in RunningRequest.InCurrentFlow())
         {
             if (request.Transaction?.Find(work) is { } open && lease.Flatten().FirstOrDefault(open.IsGuardedBy) is { } guard)
                 throw new LockHeldByFlowException(guard.Name, "It guards an open transaction of another scope. Send the fenced request in that scope.");

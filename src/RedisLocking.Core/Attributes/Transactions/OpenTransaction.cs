@@ -21,22 +21,22 @@ internal sealed class OpenTransaction
         _database = database;
         _outer = outer;
         Scope = scope;
-        Kept = outer?.Kept ?? new KeptLeases();
+        DeferredLeases = outer?.DeferredLeases ?? new DeferredLeaseSet();
     }
 
     public IServiceProvider Scope { get; }
 
     /// <summary>Gets the leases of nested requests. All transactions of one scope share them, and the outermost transaction releases them.</summary>
-    public KeptLeases Kept { get; }
+    public DeferredLeaseSet DeferredLeases { get; }
 
-    public LaterWork LaterWork { get; } = new();
+    public AfterCommitCallbacks AfterCommitCallbacks { get; } = new();
 
     /// <inheritdoc cref="IJoinsTransactions.IsJoined"/>
     public bool IsJoined => _database is IJoinsTransactions { IsJoined: true };
 
     public bool HasCommitted { get; private set; }
 
-    public static LockUnavailableException Unavailable(ILockLease lease, Exception failure) =>
+    public static LockUnavailableException CreateUnavailableException(ILockLease lease, Exception failure) =>
         new(lease.Name, $"The transaction under lock '{lease.Name}' failed in its database: {failure.Message}", failure);
 
     /// <summary>Returns this transaction or an enclosing one if it belongs to the given fencing implementation, and otherwise null.</summary>
@@ -72,21 +72,21 @@ internal sealed class OpenTransaction
         }
         catch (Exception failure)
         {
-            _failure = DatabaseErrors.IsOutage(failure) ? Unavailable(lease, failure) : failure;
+            _failure = DatabaseErrors.IsOutage(failure) ? CreateUnavailableException(lease, failure) : failure;
             ExceptionDispatchInfo.Throw(_failure);
         }
     }
 
-    /// <inheritdoc cref="IAnswerMarker.MarkAsync"/>
+    /// <inheritdoc cref="IUnknownOutcomeMarker.MarkAsync"/>
     public async Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken)
     {
         try
         {
-            await ((_database as IAnswerMarker)?.MarkAsync(outcomeUnknown, cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+            await ((_database as IUnknownOutcomeMarker)?.MarkAsync(outcomeUnknown, cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
         }
         catch (Exception failure) when (DatabaseErrors.IsOutage(failure) && _leases is [var lease, ..])
         {
-            throw Unavailable(lease, failure);
+            throw CreateUnavailableException(lease, failure);
         }
     }
 
@@ -113,15 +113,15 @@ internal sealed class OpenTransaction
     /// <summary>Writes the stored response, if there is one, and commits.</summary>
     /// <exception cref="LockLostException">A lease was lost or rejected. Nothing is committed.</exception>
     /// <exception cref="LockUnavailableException">The database failed. Either nothing is committed, or a retry finds the stored response.</exception>
-    public async Task CommitAsync(AnswerToKeep? answer, CancellationToken cancellationToken)
+    public async Task CommitAsync(AnswerToKeep? response, CancellationToken cancellationToken)
     {
         ThrowIfFailed();
         try
         {
             ThrowIfStopped();
-            if (answer is not null)
+            if (response is not null)
             {
-                await _database.KeepAsync(answer, cancellationToken).ConfigureAwait(false);
+                await _database.KeepAsync(response, cancellationToken).ConfigureAwait(false);
                 ThrowIfStopped();
             }
 
@@ -129,9 +129,9 @@ internal sealed class OpenTransaction
             await _database.CommitAsync().ConfigureAwait(false);
             HasCommitted = true;
         }
-        catch (Exception failure) when (DatabaseErrors.IsOutage(failure) && (!_isCommitSent || MayRepeat(failure, answer)) && _leases is [var lease, ..])
+        catch (Exception failure) when (DatabaseErrors.IsOutage(failure) && (!_isCommitSent || CanRetry(failure, response)) && _leases is [var lease, ..])
         {
-            throw Unavailable(lease, failure);
+            throw CreateUnavailableException(lease, failure);
         }
 
         void ThrowIfStopped()
@@ -145,13 +145,13 @@ internal sealed class OpenTransaction
     /// Returns the lost lease that explains a failure, or null. The database terminates the transaction of a paused holder, which can then fail with any
     /// driver exception.
     /// </summary>
-    public ILockLease? FindLossBehind(Exception failure) => _isCommitSent || failure is LockLostException ? null : FindLost();
+    public ILockLease? FindCausingLoss(Exception failure) => _isCommitSent || failure is LockLostException ? null : FindLost();
 
     // A commit without a reply might have succeeded, so a retry is safe only if it would find the stored response. SQLSTATE class 40 indicates a rollback,
     // except for 40002 (constraint violation) and 40003 (completion unknown).
-    private static bool MayRepeat(Exception failure, AnswerToKeep? answer) =>
+    private static bool CanRetry(Exception failure, AnswerToKeep? response) =>
         failure is DbException { SqlState: ['4', '0', ..] and not ("40002" or "40003") }
-        || (answer is not null && failure is not DbException { IsTransient: false });
+        || (response is not null && failure is not DbException { IsTransient: false });
 
     private ILockLease? FindLost() => _leases.Find(static lease => lease.Lost.IsCancellationRequested);
 

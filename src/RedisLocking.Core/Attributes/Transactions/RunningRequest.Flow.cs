@@ -6,7 +6,7 @@ internal partial class RunningRequest
     private static readonly AsyncLocal<RunningRequest?> Current = new();
     private static readonly LockLeaseAccessor Accessor = new();
 
-    private RunningRequest? _around;
+    private RunningRequest? _enclosing;
     private bool _hasStarted;
     private volatile bool _hasEnded;
 
@@ -14,18 +14,18 @@ internal partial class RunningRequest
     public static RunningRequest? Innermost => Find(IsProtected);
 
     /// <summary>Gets the nearest enclosing request that has a lock or a fence.</summary>
-    public RunningRequest? Around => FindFrom(_around, IsProtected);
+    public RunningRequest? Enclosing => FindFrom(_enclosing, IsProtected);
 
     public bool HasEnded => _hasEnded;
 
     /// <summary>Returns all running requests of the current async flow, starting with the innermost.</summary>
-    public static IEnumerable<RunningRequest> OfFlow()
+    public static IEnumerable<RunningRequest> InCurrentFlow()
     {
-        for (var request = Running(Current.Value); request is not null; request = Running(request._around))
+        for (var request = FindRunning(Current.Value); request is not null; request = FindRunning(request._enclosing))
             yield return request;
     }
 
-    /// <summary>Returns the first request of <see cref="OfFlow"/> that matches, without allocating.</summary>
+    /// <summary>Returns the first request of <see cref="InCurrentFlow"/> that matches, without allocating.</summary>
     public static RunningRequest? Find(Func<RunningRequest, bool> matches) => FindFrom(Current.Value, matches);
 
     /// <summary>
@@ -34,29 +34,29 @@ internal partial class RunningRequest
     /// </summary>
     public IDisposable? Enter()
     {
-        var around = Running(Current.Value);
-        if (around != this)
-            _around = around;
+        var enclosing = FindRunning(Current.Value);
+        if (enclosing != this)
+            _enclosing = enclosing;
         Current.Value = this;
         var isFirstEntry = !Interlocked.Exchange(ref _hasStarted, true);
         if (isFirstEntry && Lease is not null)
-            Transactions?.NoteStart(this);
-        return Policy is null ? null : Accessor.Follow(() => (LeaseOfHandler, Parts));
+            Transactions?.OnRequestStarted(this);
+        return Policy is null ? null : Accessor.Follow(() => (HandlerLease, Parts));
     }
 
     // A task that outlives its request belongs to the nearest enclosing request that is still running, or to none.
-    private static RunningRequest? Running(RunningRequest? request)
+    private static RunningRequest? FindRunning(RunningRequest? request)
     {
         while (request is { _hasEnded: true })
-            request = request._around;
+            request = request._enclosing;
         return request;
     }
 
     private static RunningRequest? FindFrom(RunningRequest? start, Func<RunningRequest, bool> matches)
     {
-        var request = Running(start);
+        var request = FindRunning(start);
         while (request is not null && !matches(request))
-            request = Running(request._around);
+            request = FindRunning(request._enclosing);
         return request;
     }
 

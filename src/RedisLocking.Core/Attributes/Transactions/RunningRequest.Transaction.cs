@@ -12,7 +12,7 @@ internal partial class RunningRequest
     private RunningRequest? _sender;
 
     /// <summary>Gets the innermost fenced transaction of the current async flow, or null.</summary>
-    public static OpenTransaction? TransactionOfFlow => Find(static request => request.Transaction is not null)?.Transaction;
+    public static OpenTransaction? CurrentTransaction => Find(static request => request.Transaction is not null)?.Transaction;
 
     /// <summary>Whether the request has a fenced transaction, whose guard makes the next holder wait for the commit.</summary>
     public bool IsFenced { get; init; }

@@ -16,14 +16,14 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
 {
     private static readonly ConditionalWeakTable<ILogger, ConcurrentDictionary<(string Request, object Warning), bool>> Warned = [];
 
-    private ImmutableList<Action> _atEnd = [];
-    private KeptLeases? _kept;
+    private ImmutableList<Action> _completionCallbacks = [];
+    private DeferredLeaseSet? _deferredTo;
 
     /// <summary>Gets all leases of the request combined into one, or null if it has none.</summary>
     public ILockLease? Lease { get; private set; }
 
     /// <summary>Gets the lease without its <see cref="RequestNames.ForHandler">legacy names</see>.</summary>
-    public ILockLease? LeaseOfHandler { get; private set; }
+    public ILockLease? HandlerLease { get; private set; }
 
     /// <summary>Gets whether an endpoint can still acquire a lock after model binding.</summary>
     public bool MayGetLease { get; protected set; }
@@ -47,7 +47,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <summary>Gets the transaction of the <see cref="TransactionScope"/> in which the request started.</summary>
     public Transaction? AmbientAtStart { get; } = ApplicationTransactions.Ambient;
 
-    /// <summary>Gets the exception that the handler has thrown. It's set before the <see cref="AtEnd"/> callbacks run.</summary>
+    /// <summary>Gets the exception that the handler has thrown. It's set before the <see cref="OnCompleting"/> callbacks run.</summary>
     public Exception? Failure { get; private set; }
 
     // The individual leases, for the lease accessor. Empty if there is only one.
@@ -122,24 +122,24 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     }
 
     /// <summary>Registers a callback that runs after the handler completes and before its lock is released.</summary>
-    public void AtEnd(Action action) => ImmutableInterlocked.Update(ref _atEnd, static (actions, added) => actions.Add(added), action);
+    public void OnCompleting(Action action) => ImmutableInterlocked.Update(ref _completionCallbacks, static (actions, added) => actions.Add(added), action);
 
     /// <summary>
     /// Defers the release of the lease to the given collection. If both a transaction and a save need the lease, the transaction gets it first and passes it
     /// on.
     /// </summary>
-    public void KeepIn(KeptLeases kept)
+    public void DeferReleaseTo(DeferredLeaseSet kept)
     {
-        var (first, next) = _kept is { HasEnded: false, IsForSave: false } earlier ? (earlier, kept) : (kept, _kept);
+        var (first, next) = _deferredTo is { HasEnded: false, IsForSave: false } earlier ? (earlier, kept) : (kept, _deferredTo);
         if (next is { HasEnded: false, IsForSave: true } && next != first)
             first.Heir = next;
-        _kept = first;
+        _deferredTo = first;
     }
 
     /// <summary>
     /// Logs that the lock is released while a transaction is open, unless the lock outlasts the request or the next holder waits for the commit.
     /// </summary>
-    public void ReportOpen(string transaction)
+    public void WarnOfOpenTransaction(string transaction)
     {
         if (!IsFenced && Lease is not null && !Lease.IsShared())
             WarnOnce(TransactionLog.LockEndsBeforeCommit, transaction);
@@ -157,14 +157,14 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <summary>
     /// Takes ownership of a newly acquired lease before the handler runs. If <paramref name="added"/> is null, only the lock names are updated.
     /// </summary>
-    protected void Hold(RequestNames names, ILockLease? added)
+    protected void AddLease(RequestNames names, ILockLease? added)
     {
         Names = names;
         Lease = Lease is null || added is null ? Lease ?? added : new JointLease([Lease, added]);
         if (Lease is { } all)
-            (LeaseOfHandler, Parts) = (names.ForHandler(all), all.Parts is { Count: > 1 } ? all.Flatten() : all.Parts);
+            (HandlerLease, Parts) = (names.ForHandler(all), all.Parts is { Count: > 1 } ? all.Flatten() : all.Parts);
         if (added is not null && _hasStarted)
-            Transactions?.NoteStart(this);
+            Transactions?.OnRequestStarted(this);
     }
 
     /// <summary>Lets the database record the fencing tokens. Call this after acquiring a lock inside <see cref="RunAsync(Func{Task})"/>.</summary>
@@ -182,7 +182,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     private ILockLease? End(ILockLease? lease)
     {
         _hasEnded = Transaction is null;
-        foreach (var action in Interlocked.Exchange(ref _atEnd, []))
+        foreach (var action in Interlocked.Exchange(ref _completionCallbacks, []))
             action();
 
         if (lease is null || IsFenced || lease.IsShared())
@@ -191,14 +191,14 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         // A read lock or a semaphore permit doesn't fence writes, so its release isn't deferred.
         if (Transactions is not null && !Policy!.CanGuard())
             return lease;
-        if (Transactions is not null && (_kept is { HasEnded: false } ? _kept : Transactions.Kept) is { } kept)
+        if (Transactions is not null && (_deferredTo is { HasEnded: false } ? _deferredTo : Transactions.DeferredLeases) is { } kept)
         {
-            Transactions.Note(kept);
+            Transactions.Track(kept);
             return kept.TakeOver(lease, Policy!);
         }
 
         if (AmbientAtStart is not null && AmbientAtStart == ApplicationTransactions.Ambient)
-            ReportOpen("the transaction of a TransactionScope");
+            WarnOfOpenTransaction("the transaction of a TransactionScope");
         return lease;
     }
 }

@@ -8,8 +8,8 @@ internal sealed class ScopeIdentity
 {
     public static void Add(IServiceCollection services) => services.TryAddScoped(static _ => new ScopeIdentity());
 
-    public static bool AreSame(IServiceProvider one, IServiceProvider other) =>
-        ReferenceEquals(one, other) || (Find(one) is { } identity && identity == Find(other));
+    public static bool AreSame(IServiceProvider first, IServiceProvider second) =>
+        ReferenceEquals(first, second) || (Find(first) is { } identity && identity == Find(second));
 
     private static ScopeIdentity? Find(IServiceProvider services)
     {

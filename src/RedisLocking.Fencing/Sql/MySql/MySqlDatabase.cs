@@ -45,7 +45,7 @@ internal sealed class MySqlDatabase : SqlDatabase
     // No error aborts a whole transaction, and after a plain rollback, each later statement would autocommit.
     public override string Doom => "ROLLBACK; START TRANSACTION READ ONLY";
 
-    public override AnswerStatements Answers { get; } = new(MySqlAnswers.Begin, MySqlAnswers.Keep);
+    public override ResponseStatements Responses { get; } = new(MySqlResponseStatements.Begin, MySqlResponseStatements.Store);
 
     public override string Now => "UTC_TIMESTAMP(6)";
 
@@ -61,18 +61,18 @@ internal sealed class MySqlDatabase : SqlDatabase
           WHERE table_schema = IF(@schema = '', DATABASE(), @schema) AND table_name = @table AND column_key = 'PRI')
         """;
 
-    public override bool IsOtherTable(DbException failure) => Number(failure) is UnknownTable or UnknownColumn;
+    public override bool IsMissingOrInvalidTable(DbException failure) => GetErrorNumber(failure) is UnknownTable or UnknownColumn;
 
     // If two statements wait for an insert that is then rolled back, each holds a gap lock that the other needs.
-    public override bool IsConflict(DbException failure) => Number(failure) is Deadlock or RecordChanged;
+    public override bool IsConflict(DbException failure) => GetErrorNumber(failure) is Deadlock or RecordChanged;
 
-    public override bool IsOutsideOfTransaction(DbException failure) => Number(failure) is UnknownSavepoint;
+    public override bool IsOutsideOfTransaction(DbException failure) => GetErrorNumber(failure) is UnknownSavepoint;
 
     // The key is binary, because a string would depend on the character set of the connection.
     public override object Key(string name) => Encoding.UTF8.GetBytes(name);
 
     // The database server might be configured with autocommit=0.
-    public override string Alone(string statements) => $"{statements};\nCOMMIT";
+    public override string WithAutocommit(string statements) => $"{statements};\nCOMMIT";
 
     // A MySql.Data transaction still appears open after it has ended, and no driver detects that a deadlock or DDL has ended one.
     public override string InTransaction(string statements) => $"SAVEPOINT redis_locking; RELEASE SAVEPOINT redis_locking;\n{statements}";
@@ -99,7 +99,7 @@ internal sealed class MySqlDatabase : SqlDatabase
             {
                 return await transaction.FindAsync(table.Fill(InTransaction(statements)), claim.Values(table), cancellationToken).ConfigureAwait(false);
             }
-            catch (DbException failure) when (Number(failure) is RecordChanged)
+            catch (DbException failure) when (GetErrorNumber(failure) is RecordChanged)
             {
                 // With innodb_snapshot_isolation, MariaDB detects the old snapshot itself, but its drivers don't classify that error as transient.
                 throw new OldSnapshotException(claim.Name, failure);
@@ -129,5 +129,5 @@ internal sealed class MySqlDatabase : SqlDatabase
         """;
 
     // Both drivers store the error number under this key.
-    private static int? Number(DbException failure) => failure.Data["Server Error Code"] as int?;
+    private static int? GetErrorNumber(DbException failure) => failure.Data["Server Error Code"] as int?;
 }

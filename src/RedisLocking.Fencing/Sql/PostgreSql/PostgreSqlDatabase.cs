@@ -53,13 +53,13 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         DO $$ BEGIN RAISE EXCEPTION 'RedisLocking refused this transaction: its lease is not the latest of the lock'; END $$
         """;
 
-    public override AnswerStatements Answers { get; } = new(PostgreSqlAnswers.Begin, PostgreSqlAnswers.Keep);
+    public override ResponseStatements Responses { get; } = new(PostgreSqlResponseStatements.Begin, PostgreSqlResponseStatements.Store);
 
     public override string Now => "now()";
 
     public override string Later => LaterTime;
 
-    public override bool IsOtherTable(DbException failure) => failure.SqlState is UndefinedTable or UndefinedColumn or NoSuchKey or UndefinedSchema;
+    public override bool IsMissingOrInvalidTable(DbException failure) => failure.SqlState is UndefinedTable or UndefinedColumn or NoSuchKey or UndefinedSchema;
 
     /// <summary>Sends the statements of all locks in one round trip.</summary>
     public override async Task<List<FenceClaim>> FindMissingAsync(
@@ -78,7 +78,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     public override async Task DoomAsync(LocalTransaction transaction)
     {
         // An error without a SQLSTATE comes from the driver, so the database hasn't received the statements.
-        if (await transaction.FailAsync(Doom).ConfigureAwait(false) is not { SqlState: not null })
+        if (await transaction.ExecuteExpectingErrorAsync(Doom).ConfigureAwait(false) is not { SqlState: not null })
             await transaction.Connection.CloseAsync().ConfigureAwait(false);
     }
 

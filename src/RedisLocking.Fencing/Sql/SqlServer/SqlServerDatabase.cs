@@ -19,10 +19,10 @@ internal sealed class SqlServerDatabase : SqlDatabase
     private const string KeyDeadlock = "RedisLocking could not lock a row: the wait was part of a deadlock. Run the transaction again.";
 
     // The maximum lengths of nvarchar(n) and varbinary(n), and the parameter size that represents "max".
-    private const int LongestString = 4000, LongestBinary = 8000, Max = -1;
+    private const int MaxStringSize = 4000, MaxBinarySize = 8000, UnlimitedSize = -1;
 
     // A clustered key has at most 900 bytes.
-    private const int LongestKey = 450;
+    private const int MaxKeyLength = 450;
 
     // Keeps the blocking transactions of DoomAsync alive, because SqlClient rolls back a transaction that is garbage collected.
     private static readonly ConditionalWeakTable<DbConnection, DbTransaction> Blockers = [];
@@ -48,7 +48,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
 
     public override string? Doom => null;
 
-    public override AnswerStatements Answers { get; } = new(SqlServerAnswers.Begin, SqlServerAnswers.Keep);
+    public override ResponseStatements Responses { get; } = new(SqlServerResponseStatements.Begin, SqlServerResponseStatements.Store);
 
     public override string Now => "SYSUTCDATETIME()";
 
@@ -66,17 +66,17 @@ internal sealed class SqlServerDatabase : SqlDatabase
         IF @status < 0 THROW {{Thrown}}, N'RedisLocking could not lock a row: the wait timed out or was cancelled. Run the transaction again.', 1;
         """;
 
-    public override bool IsOtherTable(DbException failure) => Number(failure) is UnknownTable or UnknownColumn;
+    public override bool IsMissingOrInvalidTable(DbException failure) => GetErrorNumber(failure) is UnknownTable or UnknownColumn;
 
     public override bool IsConflict(DbException failure) =>
-        Number(failure) is Deadlock || (Number(failure) is Thrown && failure.Message.Contains(KeyDeadlock, StringComparison.Ordinal));
+        GetErrorNumber(failure) is Deadlock || (GetErrorNumber(failure) is Thrown && failure.Message.Contains(KeyDeadlock, StringComparison.Ordinal));
 
     // Without a size, SqlClient declares the length of the value, and SQL Server compiles a plan for each length. A size that is too small truncates the
     // value.
     public override int? ParameterSize(object value) => value switch
     {
-        string text => text.Length <= LongestString ? LongestString : Max,
-        byte[] bytes => bytes.Length <= LongestBinary ? LongestBinary : Max,
+        string text => text.Length <= MaxStringSize ? MaxStringSize : UnlimitedSize,
+        byte[] bytes => bytes.Length <= MaxBinarySize ? MaxBinarySize : UnlimitedSize,
         _ => null,
     };
 
@@ -84,17 +84,17 @@ internal sealed class SqlServerDatabase : SqlDatabase
     // key of another name.
     public override object Key(string name)
     {
-        if (name.Length < LongestKey)
+        if (name.Length < MaxKeyLength)
             return name.EndsWith(' ') ? name + '\\' : name;
 
         var digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
-        var start = name[..(LongestKey - digest.Length - 2)];
+        var start = name[..(MaxKeyLength - digest.Length - 2)];
         return $"{(char.IsHighSurrogate(start[^1]) ? start[..^1] : start).TrimEnd('\\')}\\#{digest}";
     }
 
     // A parameterized command runs as a procedure, so these settings apply only to it. The isolation level is set because a pooled connection retains its
     // previous user's. A missing table must fail before the transaction begins, because XACT_ABORT doesn't roll back after that error.
-    public override string Alone(string statements) =>
+    public override string WithAutocommit(string statements) =>
         "IF OBJECT_ID(N'{table}') IS NULL DELETE FROM {table} WHERE 1 = 0;\n"
         + $"SET XACT_ABORT ON; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN TRANSACTION;\n{statements};\nCOMMIT";
 
@@ -114,5 +114,5 @@ internal sealed class SqlServerDatabase : SqlDatabase
         $"SET NOCOUNT OFF; DELETE FROM {{table}} WITH (READPAST, READCOMMITTEDLOCK) WHERE {condition}";
 
     // SqlClient stores the error number under this key.
-    private static string? Number(DbException failure) => failure.Data["HelpLink.EvtID"] as string;
+    private static string? GetErrorNumber(DbException failure) => failure.Data["HelpLink.EvtID"] as string;
 }

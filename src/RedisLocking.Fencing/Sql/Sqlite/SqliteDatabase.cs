@@ -28,7 +28,7 @@ internal sealed class SqliteDatabase : SqlDatabase
     // would autocommit each command.
     public override string Doom => "ROLLBACK";
 
-    public override AnswerStatements Answers { get; } = new(
+    public override ResponseStatements Responses { get; } = new(
         Begin:
             $$"""
             INSERT INTO {table} AS record (name, token, request, ends_at)
@@ -39,7 +39,7 @@ internal sealed class SqliteDatabase : SqlDatabase
                OR (record.answer IS NULL AND record.request = excluded.request AND record.token <= excluded.token)
             RETURNING token
             """,
-        Keep:
+        Store:
             $$"""
             INSERT INTO {table} AS record (name, token, request, answer, ends_at)
             VALUES (@name, @token, @request, @answer, {{LaterTime}})
@@ -53,7 +53,7 @@ internal sealed class SqliteDatabase : SqlDatabase
 
     public override string Later => LaterTime;
 
-    public override bool IsOtherTable(DbException failure) =>
+    public override bool IsMissingOrInvalidTable(DbException failure) =>
         Array.Exists(OtherTableMessages, text => failure.Message.Contains(text, StringComparison.Ordinal));
 
     public override async Task DoomAsync(LocalTransaction transaction)

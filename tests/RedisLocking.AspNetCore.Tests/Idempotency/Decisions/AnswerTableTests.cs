@@ -7,12 +7,12 @@ namespace RedisLocking.AspNetCore.Tests.Idempotency;
 public sealed class AnswerTableTests
 {
     private const string TablePath = "tests/RedisLocking.AspNetCore.Tests/Idempotency/Decisions/AnswerTable.txt";
-    private const string Nothing = RequestPlayer.Nothing;
+    private const string Nothing = RequestSimulator.Nothing;
 
     private static readonly Lazy<Task<List<(Situation Situation, Outcome Outcome)>>> Played = new(() => Task.Run(PlayAllAsync));
 
     [Fact]
-    public async Task Every_situation_ends_as_the_table_says()
+    public async Task Every_idempotency_situation_matches_the_decision_table()
     {
         var played = await Played.Value;
         string[] names = ["start", "discards", "keeps with data", "transaction", "status", "body", "interruption", "store"];
@@ -45,7 +45,7 @@ public sealed class AnswerTableTests
 
     // AtMostOnce stores any response from a handler that has started, because the handler must not run again.
     [Fact]
-    public async Task A_success_that_hides_a_failure_is_rolled_back_and_stored_only_for_at_most_once()
+    public async Task Success_that_hides_a_failure_is_rolled_back_and_stored_only_with_AtMostOnce()
     {
         var hidden = (await Played.Value).Where(row => row.Situation.Transaction is TransactionKind.FilterHidesFailure);
 
@@ -53,7 +53,7 @@ public sealed class AnswerTableTests
     }
 
     [Fact]
-    public async Task A_committed_answer_is_never_replaced_by_a_failure_and_never_loses_its_body()
+    public async Task Committed_response_is_never_replaced_by_an_error_and_never_loses_its_body()
     {
         var replaced = (await Played.Value)
             .Where(row => row.Outcome.InTransaction.StartsWith("data and", StringComparison.Ordinal) && row.Outcome.Stored != Nothing).ToList();
@@ -64,26 +64,26 @@ public sealed class AnswerTableTests
     }
 
     [Fact]
-    public async Task No_client_gets_an_answer_that_is_cut_off_or_that_the_store_has_refused()
+    public async Task Client_never_receives_a_response_that_is_truncated_or_rejected_by_the_store()
     {
-        var answered = (await Played.Value).Where(row => row.Outcome.Sent.StartsWith("the answer", StringComparison.Ordinal));
+        var responded = (await Played.Value).Where(row => row.Outcome.Sent.StartsWith("the answer", StringComparison.Ordinal));
 
-        answered.ShouldAllBe(row => row.Situation.Body == BodyKind.Whole && row.Situation.Store != StoreKind.Refuses);
+        responded.ShouldAllBe(row => row.Situation.Body == BodyKind.Whole && row.Situation.Store != StoreKind.Refuses);
     }
 
     private static async Task<List<(Situation, Outcome)>> PlayAllAsync()
     {
-        using var player = new RequestPlayer();
+        using var player = new RequestSimulator();
         List<(Situation, Outcome)> played = [];
         foreach (var situation in Situation.All)
         {
-            var outcome = await player.PlayAsync(situation);
+            var outcome = await player.SimulateAsync(situation);
             played.Add((situation, outcome));
             if (outcome.Stored == Nothing)
                 continue;
 
             foreach (var failing in (Situation[])[situation with { Store = StoreKind.Refuses }, situation with { Store = StoreKind.Outage }])
-                played.Add((failing, await player.PlayAsync(failing)));
+                played.Add((failing, await player.SimulateAsync(failing)));
         }
 
         return played;

@@ -33,7 +33,7 @@ public sealed class AmbientStateTests
         var response = await app.Http.PostJsonAsync(path, $$"""{"name":"{{name}}"}""").TextAsync();
 
         response.ShouldBe($"[\"{expected}\"]");
-        app.Locks.Asked.Count.ShouldBe(acquisitions);
+        app.Locks.Attempts.Count.ShouldBe(acquisitions);
     }
 
     [Fact]

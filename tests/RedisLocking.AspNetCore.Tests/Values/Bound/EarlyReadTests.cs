@@ -67,7 +67,7 @@ public sealed class EarlyReadTests
         (await app.Http.PostJsonAsync("", LargeBody).StatusAsync()).ShouldBe(200);
         (await app.Http.PostJsonAsync("", LargeBody.Replace("name", "other", StringComparison.Ordinal)).StatusAsync()).ShouldBe(400);
 
-        app.Locks.Granted.ShouldBe(["ann"]);
+        app.Locks.Acquired.ShouldBe(["ann"]);
     }
 
     [Theory]

@@ -23,7 +23,7 @@ public sealed class LateLockTests
     [Theory]
     [InlineData("utf-8", "Ann", "ann")]
     [InlineData("utf-16", "ann")]
-    public async Task The_handler_gets_its_lease_and_it_lasts_until_the_middleware_has_ended(string charset, params string[] granted)
+    public async Task Lock_acquired_after_binding_is_injected_and_held_until_the_middleware_completes(string charset, params string[] expectedLocks)
     {
         string? afterHandler = null;
         await using var app = await TestApp.StartAsync(app =>
@@ -37,38 +37,38 @@ public sealed class LateLockTests
                 $"{lease.Name} {held.Lease!.Name} {context.Features.Get<ILockLeaseFeature>()!.Lease!.Name}");
         });
 
-        var answer = await app.Http.PostAsync("", new StringContent(Ann, Encoding.GetEncoding(charset), "application/json")).TextAsync();
+        var response = await app.Http.PostAsync("", new StringContent(Ann, Encoding.GetEncoding(charset), "application/json")).TextAsync();
 
-        (answer, afterHandler, app.Locks.Released).ShouldBe(("ann ann ann", "ann", granted.Length));
-        app.Locks.Granted.ShouldBe(granted);
+        (response, afterHandler, app.Locks.Released).ShouldBe(("ann ann ann", "ann", expectedLocks.Length));
+        app.Locks.Acquired.ShouldBe(expectedLocks);
     }
 
     [Theory]
     [InlineData("1", "2", 60)]
     [InlineData("2", "1", 0)]
-    public async Task A_request_waits_only_in_the_order_of_the_names(string sent, string bound, int seconds)
+    public async Task Request_waits_for_a_second_lock_only_if_it_sorts_after_the_first(string sent, string bound, int seconds)
     {
         await using var app = await StartEditAsync(new LockedAttribute("{id}") { WaitMilliseconds = 60_000 });
 
         await app.Http.PostAsync($"movie?id={sent}", new FormUrlEncodedContent([new("Movie.Id", bound)])).TextAsync();
 
-        app.Locks.Granted.ShouldBe([sent, bound]);
-        Math.Ceiling(app.Locks.Asked.Last().Wait.TotalMinutes).ShouldBe(seconds / 60);
+        app.Locks.Acquired.ShouldBe([sent, bound]);
+        Math.Ceiling(app.Locks.Attempts.Last().Wait.TotalMinutes).ShouldBe(seconds / 60);
     }
 
     [Fact]
-    public async Task A_model_whose_id_was_not_sent_names_no_lock()
+    public async Task Default_model_ID_is_locked_only_if_it_was_sent()
     {
         await using var app = await StartEditAsync(new LockedAttribute("{id}"));
 
         await app.Http.PostAsync("movie?id=1", new FormUrlEncodedContent([new("Movie.Title", "Up")])).TextAsync();
         await app.Http.PostAsync("movie?id=2", new FormUrlEncodedContent([new("Movie.Id", "0")])).TextAsync();
 
-        app.Locks.Granted.ShouldBe(["1", "2", "0"]);
+        app.Locks.Acquired.ShouldBe(["1", "2", "0"]);
     }
 
     [Fact]
-    public async Task A_page_shows_its_conflict_in_the_form()
+    public async Task Conflict_after_binding_is_displayed_in_the_form()
     {
         await using var app = await StartEditAsync(new LockedAttribute("{id}") { ShowConflictInForm = true });
         await using var held = await app.Locks.Mutex("2").AcquireAsync(TimeSpan.Zero);
@@ -81,30 +81,30 @@ public sealed class LateLockTests
     }
 
     [Fact]
-    public async Task A_value_that_a_filter_changes_is_locked_too()
+    public async Task Value_that_an_action_filter_changes_is_also_locked()
     {
         await using var app = await TestApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<TrimmingController>(services));
 
         (await app.Http.PostAsync("trim?name=+ann", null).TextAsync()).ShouldBe("ann");
 
-        app.Locks.Granted.ShouldBe([" ann", "ann"]);
+        app.Locks.Acquired.ShouldBe([" ann", "ann"]);
     }
 
     [Theory]
     [InlineData("default?id=abc", "7")]
     [InlineData("default?id=8&id=9", "8")]
     [InlineData("last?id=8", "9")]
-    public async Task So_is_one_that_only_MVC_chooses(string path, string value)
+    public async Task Value_that_is_known_only_after_MVC_binding_is_locked(string path, string value)
     {
         await using var app = await TestApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<ChoosingController>(services));
 
         (await app.Http.PostAsync(path, null).TextAsync()).ShouldBe(value);
 
-        app.Locks.Granted.Last().ShouldBe(value);
+        app.Locks.Acquired.Last().ShouldBe(value);
     }
 
     [Fact]
-    public async Task It_guards_the_fenced_transaction()
+    public async Task Lock_acquired_after_binding_fences_the_transaction()
     {
         await using var app = await FencedApp.StartAsync(app =>
             app.MapPost("/", [Locked("{body:name}"), Fenced] (LowerCase user, RecordedDatabase database) => FencedApp.CreateAsync(database)));
@@ -115,21 +115,21 @@ public sealed class LateLockTests
     }
 
     [Fact]
-    public async Task Its_loss_aborts_the_request()
+    public async Task Loss_of_a_lock_acquired_after_binding_aborts_the_request()
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/", async (LowerCase user, HttpContext context, ILockProvider locks) =>
         {
-            ((DirectedLocks)locks).Lose("ann");
-            await context.RequestAborted.CancelledAsync();
+            ((FakeLockProvider)locks).Lose("ann");
+            await context.RequestAborted.WaitForCancellationAsync();
         }).RequireLock("{body:name}", new LockPolicy { WhenLost = WhenLost.Abort }), onKestrel: true);
 
-        await Should.ThrowAsync<HttpRequestException>(() => app.Http.PostJsonAsync("", Ann).WithPatience());
+        await Should.ThrowAsync<HttpRequestException>(() => app.Http.PostJsonAsync("", Ann).WithTestTimeout());
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Its_conflict_is_not_the_answer_to_a_key(bool atMostOnce)
+    public async Task Conflict_after_binding_is_not_stored_as_the_idempotent_response(bool atMostOnce)
     {
         await using var app = await IdempotentApp.StartAsync(app =>
             app.MapPost("/", [Locked("{body:name}")] (LowerCase user) => "ran").RequireIdempotency(new IdempotencyPolicy { AtMostOnce = atMostOnce }));
@@ -142,7 +142,7 @@ public sealed class LateLockTests
     }
 
     [Fact]
-    public async Task A_message_that_locks_the_same_value_runs_under_it()
+    public async Task Message_with_the_same_lock_name_runs_under_the_lock_acquired_after_binding()
     {
         await using var app = await TestApp.StartBareAsync(
             app => app.MapPost("/", [Locked("{body:name}")] (LowerCase user, IMessageLocks locks) =>
@@ -150,7 +150,7 @@ public sealed class LateLockTests
             services => services.AddEndpointLocking().AddInMemoryLocking());
 
         (await app.Http.PostJsonAsync("", Ann).TextAsync()).ShouldBe("ran");
-        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 
     private static Task<TestApp> StartEditAsync(LockedAttribute locked) =>

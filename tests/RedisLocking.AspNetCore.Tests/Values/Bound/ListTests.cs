@@ -18,8 +18,8 @@ public sealed class ListTests
 
         await app.Http.PostAsync($"orders{query}", null).TextAsync();
 
-        app.Locks.Granted.Order(StringComparer.Ordinal).ShouldBe(expected);
-        app.Locks.Asked.Count.ShouldBe(1);
+        app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(expected);
+        app.Locks.Attempts.Count.ShouldBe(1);
         app.Locks.Released.ShouldBe(expected.Length);
     }
 
@@ -30,7 +30,7 @@ public sealed class ListTests
 
         await app.Http.PostAsync("seats?row=1&row=2&seat=3&seat=4", null).TextAsync();
 
-        app.Locks.Granted.Order(StringComparer.Ordinal).ShouldBe(["1:3", "1:4", "2:3", "2:4"]);
+        app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(["1:3", "1:4", "2:3", "2:4"]);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class ListTests
         await PostIdsAsync(500).TextAsync();
         var problem = await (await PostIdsAsync(501)).ProblemAsync(HttpStatusCode.BadRequest);
 
-        app.Locks.Granted.Count.ShouldBe(500);
+        app.Locks.Acquired.Count.ShouldBe(500);
         problem.Detail().ShouldBe("The value of {body:ids} has too many elements: a request can lock at most 500.");
 
         Task<HttpResponseMessage> PostIdsAsync(int count) =>
@@ -62,7 +62,7 @@ public sealed class ListTests
 
         await app.Http.PostJsonAsync("", """{"ids":[7,8]}""").TextAsync();
 
-        app.Locks.Granted.Order(StringComparer.Ordinal).ShouldBe(["order:7", "order:8"]);
+        app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(["order:7", "order:8"]);
     }
 
     [Fact]

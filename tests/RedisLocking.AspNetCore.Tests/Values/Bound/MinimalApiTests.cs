@@ -48,12 +48,12 @@ public sealed class MinimalApiTests
         });
 
         foreach (var name in Handlers.Keys)
-            (await AnswerAsync(app, $"locked/{name}/1")).ShouldBe(await AnswerAsync(app, $"plain/{name}/1"), name);
-        app.Logs.Ours(LogLevel.Information).ShouldBeEmpty();
+            (await PostAsync(app, $"locked/{name}/1")).ShouldBe(await PostAsync(app, $"plain/{name}/1"), name);
+        app.Logs.FromLibrary(LogLevel.Information).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task A_handler_runs_although_the_status_is_an_error_already()
+    public async Task Locked_handler_runs_even_if_the_status_code_is_already_an_error()
     {
         await using var app = await TestApp.StartAsync(app =>
         {
@@ -61,8 +61,8 @@ public sealed class MinimalApiTests
             app.MapPost("/", [Locked("{id}")] (string? id, HttpResponse response) => $"ran with {response.StatusCode}");
         });
 
-        (await AnswerAsync(app, "?id=1")).Body.ShouldBe("ran with 404");
-        (await AnswerAsync(app, "")).Status.ShouldBe(HttpStatusCode.BadRequest);
+        (await PostAsync(app, "?id=1")).Body.ShouldBe("ran with 404");
+        (await PostAsync(app, "")).Status.ShouldBe(HttpStatusCode.BadRequest);
 
         static HttpContext NotFound(HttpContext context)
         {
@@ -74,7 +74,7 @@ public sealed class MinimalApiTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_request_that_the_binder_refuses_too_is_told_what_the_lock_needs(bool throws)
+    public async Task Binding_failure_response_identifies_the_missing_placeholder(bool throws)
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapPost("/", [Locked("{id}")] (int id) => "ran"),
@@ -84,7 +84,7 @@ public sealed class MinimalApiTests
     }
 
     [Fact]
-    public async Task Endpoints_that_look_alike_keep_their_own_handlers()
+    public async Task Endpoints_that_differ_only_by_host_run_their_own_handlers()
     {
         await using var app = await TestApp.StartAsync(app =>
         {
@@ -93,8 +93,8 @@ public sealed class MinimalApiTests
         });
 
         (await app.Http.PostJsonAsync("http://b.example/", """{"name":"Ann"}""").TextAsync()).ShouldBe("b.example");
-        app.Locks.Granted.ShouldBe(["Ann", "ann"]);
-        app.Logs.Ours(LogLevel.Information).ShouldBeEmpty();
+        app.Locks.Acquired.ShouldBe(["Ann", "ann"]);
+        app.Logs.FromLibrary(LogLevel.Information).ShouldBeEmpty();
     }
 
     [Theory]
@@ -111,7 +111,7 @@ public sealed class MinimalApiTests
             },
             services: services => services.AddValidation());
 
-        (await AnswerAsync(app, "locked/1")).ShouldBe(await AnswerAsync(app, "plain/1"));
+        (await PostAsync(app, "locked/1")).ShouldBe(await PostAsync(app, "plain/1"));
     }
 
     [Fact]
@@ -125,15 +125,15 @@ public sealed class MinimalApiTests
     }
 
     [Fact]
-    public async Task So_does_an_endpoint_that_another_policy_of_routing_has_replaced()
+    public async Task Endpoint_replaced_by_another_matcher_policy_runs_the_replacement()
     {
         await using var app = await TestApp.StartAsync(
-            app => app.MapPost("/{id}", [Locked("{id}")] (int id) => "ran"), services: services => services.AddSingleton<MatcherPolicy, Replacing>());
+            app => app.MapPost("/{id}", [Locked("{id}")] (int id) => "ran"), services: services => services.AddSingleton<MatcherPolicy, ReplacingPolicy>());
 
-        (await AnswerAsync(app, "1")).Body.ShouldBe("replaced");
+        (await PostAsync(app, "1")).Body.ShouldBe("replaced");
     }
 
-    private static async Task<(HttpStatusCode Status, string? Type, string Body)> AnswerAsync(TestApp app, string path)
+    private static async Task<(HttpStatusCode Status, string? Type, string Body)> PostAsync(TestApp app, string path)
     {
         using var response = await app.Http.PostAsync(path, null);
         return (response.StatusCode, response.Content.Headers.ContentType?.ToString(), await response.Content.ReadAsStringAsync());
@@ -144,7 +144,7 @@ public sealed class MinimalApiTests
 
     public sealed record Dog(string Name) : Animal;
 
-    private sealed class Replacing : MatcherPolicy, IEndpointSelectorPolicy
+    private sealed class ReplacingPolicy : MatcherPolicy, IEndpointSelectorPolicy
     {
         public override int Order => 0;
 

@@ -29,22 +29,22 @@ public sealed class BinderTests
 
         await app.Http.PostAsync(path, new StringContent(form, null, "application/x-www-form-urlencoded"));
 
-        app.Locks.Granted.ShouldBe(names);
+        app.Locks.Acquired.ShouldBe(names);
         $"v:{app.Services.GetRequiredService<SeenValue>().Value}".ShouldBe(names[0]);
     }
 
     [Fact]
-    public async Task The_id_of_a_model_beside_the_parameter_is_not()
+    public async Task Model_property_with_the_same_name_as_a_parameter_is_not_locked()
     {
         await using var app = await TestApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<LinesController>(services));
 
         await app.Http.PostAsync("orders/7/lines", new FormUrlEncodedContent([new("Id", "5")]));
 
-        app.Locks.Granted.ShouldBe(["order:7"]);
+        app.Locks.Acquired.ShouldBe(["order:7"]);
     }
 
     [Fact]
-    public async Task An_upload_is_not_read_for_a_value_of_the_route()
+    public async Task Upload_is_not_buffered_for_a_route_placeholder()
     {
         var wasBuffered = true;
         await using var app = await StartAsync<int>(map: app => app.Use((context, next) =>
@@ -55,32 +55,32 @@ public sealed class BinderTests
 
         await app.Http.PostAsync("controller/route/8", new MultipartFormDataContent { { new StringContent("text"), "file", "a.txt" } });
 
-        (wasBuffered, app.Locks.Granted.Single()).ShouldBe((false, "v:8"));
+        (wasBuffered, app.Locks.Acquired.Single()).ShouldBe((false, "v:8"));
     }
 
     [Fact]
-    public async Task A_converter_of_strings_counts()
+    public async Task Value_from_a_custom_JSON_string_converter_is_locked()
     {
-        await using var app = await StartAsync<string>(mvc => mvc.AddJsonOptions(json => json.JsonSerializerOptions.Converters.Add(new Trimming())));
+        await using var app = await StartAsync<string>(mvc => mvc.AddJsonOptions(json => json.JsonSerializerOptions.Converters.Add(new TrimmingConverter())));
 
         await app.Http.PostJsonAsync("controller/body", """{"value":" a"}""");
 
-        app.Locks.Granted.ShouldBe(["v:a", "v: a"]);
+        app.Locks.Acquired.ShouldBe(["v:a", "v: a"]);
     }
 
     [Fact]
-    public async Task So_does_a_binder_of_the_application()
+    public async Task Value_from_a_custom_model_binder_is_locked()
     {
         await using var app = await StartAsync<decimal>(mvc => mvc.AddMvcOptions(options => options.ModelBinderProviders.Insert(0, new CentsBinder())));
 
         await app.Http.PostAsync("controller/form", new FormUrlEncodedContent([new("value", "150")]));
 
-        app.Locks.Granted.ShouldBe(["v:150", "v:1.5"]);
-        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+        app.Locks.Acquired.ShouldBe(["v:150", "v:1.5"]);
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task And_another_serializer()
+    public async Task Value_from_a_custom_input_formatter_is_locked()
     {
         await using var app = await StartAsync<DayOfWeek>(mvc => mvc.AddMvcOptions(options =>
         {
@@ -90,27 +90,27 @@ public sealed class BinderTests
 
         await app.Http.PostJsonAsync("controller/body", """{"value":"sun"}""");
 
-        app.Locks.Granted.ShouldBe(["v:sun", "v:Sunday"]);
-        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+        app.Locks.Acquired.ShouldBe(["v:sun", "v:Sunday"]);
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task The_start_warns_of_a_value_that_the_handler_reads_itself()
+    public async Task Startup_warns_about_a_value_that_the_handler_reads_from_the_request()
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/{id}", [Locked("{id}", "{query:mail|lower}")] (HttpRequest request) => { }));
 
-        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain(": {id} of /{id}. Add the value to the handler's parameters");
-        app.Logs.Ours(LogLevel.Information).ShouldContain(line => line.Id == 28 && line.Text.Contains(": {query:mail|lower} of /{id}. "));
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain(": {id} of /{id}. Add the value to the handler's parameters");
+        app.Logs.FromLibrary(LogLevel.Information).ShouldContain(line => line.Id == 28 && line.Text.Contains(": {query:mail|lower} of /{id}. "));
     }
 
     [Fact]
-    public async Task And_of_a_name_that_the_body_does_not_have()
+    public async Task Startup_warns_about_a_property_that_the_body_model_lacks()
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapPost("/", (NewUser user) => { }).RequireLock("{body:userName|lower}", "{body:user_name|lower}"),
             services: services => services.ConfigureHttpJsonOptions(json => json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower));
 
-        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("no such property: {body:userName|lower} of /. ");
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("no such property: {body:userName|lower} of /. ");
     }
 
     private static Task<TestApp> StartAsync<T>(Action<IMvcBuilder>? configure = null, Action<WebApplication>? map = null) => TestApp.StartAsync(
@@ -135,7 +135,7 @@ public sealed class BinderTests
         public IActionResult Add(Line line, [FromRoute] string id) => Ok($"{line} of {id}");
     }
 
-    private sealed class Trimming : JsonConverter<string>
+    private sealed class TrimmingConverter : JsonConverter<string>
     {
         public override string Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString()!.Trim();
 

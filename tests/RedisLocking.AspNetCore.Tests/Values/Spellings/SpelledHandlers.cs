@@ -11,14 +11,14 @@ public sealed class SeenValue
     public object? Value { get; set; }
 
     /// <summary>A callback that runs once, inside the next handler.</summary>
-    public Func<Task>? Meanwhile { get; set; }
+    public Func<Task>? DuringHandler { get; set; }
 
     public async Task NoteAsync(object? value)
     {
-        var meanwhile = Meanwhile;
+        var callback = DuringHandler;
         Value = value;
-        Meanwhile = null;
-        await (meanwhile?.Invoke() ?? Task.CompletedTask);
+        DuringHandler = null;
+        await (callback?.Invoke() ?? Task.CompletedTask);
     }
 }
 

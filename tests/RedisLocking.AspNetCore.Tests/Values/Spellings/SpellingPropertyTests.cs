@@ -16,7 +16,7 @@ namespace RedisLocking.AspNetCore.Tests.Values;
 [Tier.Unit]
 public sealed partial class SpellingPropertyTests
 {
-    private const int Seed = 56, SpellingsOfEach = 12;
+    private const int Seed = 56, SpellingsPerEndpoint = 12;
 
     private static readonly string[] Sources = ["route", "query", "header", "form", "body"];
 
@@ -24,11 +24,11 @@ public sealed partial class SpellingPropertyTests
 
     [Theory]
     [MemberData(nameof(Types))]
-    public async Task Equal_values_exclude_each_other_and_different_ones_do_not(string type)
+    public async Task Requests_conflict_only_if_their_bound_values_are_equal(string type)
     {
         var start = typeof(SpellingPropertyTests).GetMethod(nameof(StartAsync), BindingFlags.NonPublic | BindingFlags.Static)!;
         await using var app = await (Task<TestApp>)start.MakeGenericMethod(typeof(AllTypes).GetProperty(type)!.PropertyType).Invoke(null, [type])!;
-        var dice = new Random(Seed);
+        var random = new Random(Seed);
         (string Kind, string Source)[] places =
         [
             .. Sources.Select(source => ("minimal", source)),
@@ -38,10 +38,10 @@ public sealed partial class SpellingPropertyTests
         var seen = app.Services.GetRequiredService<SeenValue>();
 
         // All endpoints produce the same lock names, so the two requests of a pair can go to different endpoints.
-        List<(Sent Request, object Value)> valid = [];
-        foreach (var (kind, source) in places.SelectMany(place => Enumerable.Repeat(place, SpellingsOfEach)))
+        List<(TestRequest Request, object Value)> valid = [];
+        foreach (var (kind, source) in places.SelectMany(place => Enumerable.Repeat(place, SpellingsPerEndpoint)))
         {
-            var request = new Sent(kind, source, type, Spellings.ByType[type](dice));
+            var request = new TestRequest(kind, source, type, Spellings.ByType[type](random));
             seen.Value = null;
             if (await request.SendAsync(app.Http) is HttpStatusCode.OK && seen.Value is { } value)
                 valid.Add((request, value));
@@ -51,10 +51,10 @@ public sealed partial class SpellingPropertyTests
         foreach (var (first, value) in valid)
         {
             var equal = valid.FindAll(other => other.Value.Equals(value));
-            foreach (var (second, otherValue) in new[] { equal[dice.Next(equal.Count)], valid[dice.Next(valid.Count)] })
+            foreach (var (second, otherValue) in new[] { equal[random.Next(equal.Count)], valid[random.Next(valid.Count)] })
             {
                 HttpStatusCode? status = null;
-                seen.Meanwhile = async () => status = await second.SendAsync(app.Http);
+                seen.DuringHandler = async () => status = await second.SendAsync(app.Http);
                 await first.SendAsync(app.Http);
                 status.ShouldBe(value.Equals(otherValue) ? HttpStatusCode.Conflict : HttpStatusCode.OK, $"{first} and {second}, with seed {Seed}");
                 outcomes.Add(value.Equals(otherValue));
@@ -62,8 +62,8 @@ public sealed partial class SpellingPropertyTests
         }
 
         outcomes.Count.ShouldBe(2);
-        valid.Select(one => (one.Request.Kind, one.Request.Source)).Distinct().ShouldBe(places);
-        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+        valid.Select(entry => (entry.Request.Kind, entry.Request.Source)).Distinct().ShouldBe(places);
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 
     private static Task<TestApp> StartAsync<T>(string type) => TestApp.StartAsync(
@@ -98,7 +98,7 @@ public sealed partial class SpellingPropertyTests
     [GeneratedRegex(@"^(true|false|-?(0|[1-9]\d*)(\.\d+)?(e-\d)?)$")]
     private static partial Regex JsonLiteral();
 
-    private sealed record Sent(string Kind, string Source, string Type, string Text)
+    private sealed record TestRequest(string Kind, string Source, string Type, string Text)
     {
         public async Task<HttpStatusCode> SendAsync(HttpClient http)
         {

@@ -32,7 +32,7 @@ public sealed class SpellingTests
     [InlineData("masked/ann@example.com", "ann@example.com")]
     [InlineData("wrapped/07", "7", "07")]
     [InlineData("uri/HTTP:%5C%5CA.example", "http%3A%2F%2Fa.example%2F", "HTTP%3A\\\\A.example")]
-    public async Task A_request_takes_the_name_of_its_value_and_the_one_that_earlier_releases_take(string path, params string[] names)
+    public async Task Request_acquires_the_canonical_name_and_the_legacy_name(string path, params string[] names)
     {
         await using var app = await TestApp.StartAsync(app =>
         {
@@ -53,12 +53,12 @@ public sealed class SpellingTests
         using var response = await app.Http.PostAsync(path, null);
 
         (await response.Content.ReadAsStringAsync()).ShouldBe(names[0]);
-        app.Locks.Granted.ShouldBe(names);
-        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+        app.Locks.Acquired.ShouldBe(names);
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task The_handler_gets_the_lease_of_one_lock_and_its_transaction_is_guarded_by_both()
+    public async Task Handler_receives_the_canonical_lease_and_both_names_fence_its_transaction()
     {
         await using var app = await FencedApp.StartAsync(
             app => app.MapPost("{id}", [Locked("{id}"), Fenced] (int id, ILockLeaseAccessor held) => held.Lease!.Parts.Count));
@@ -68,31 +68,31 @@ public sealed class SpellingTests
     }
 
     [Fact]
-    public async Task A_checkbox_of_MVC_has_one_value()
+    public async Task MVC_checkbox_with_a_hidden_field_acquires_one_lock()
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapControllers(), services: services => OneController.Add<SpelledController<bool>>(services.AddSingleton<SeenValue>()));
 
         await app.Http.PostAsync("controller/form", new FormUrlEncodedContent([new("value", "true"), new("value", "false")]));
 
-        (app.Locks.Granted.Single(), app.Services.GetRequiredService<SeenValue>().Value).ShouldBe(("v:true", true));
+        (app.Locks.Acquired.Single(), app.Services.GetRequiredService<SeenValue>().Value).ShouldBe(("v:true", true));
     }
 
     [Fact]
-    public async Task The_converter_and_the_name_of_a_JSON_property_count()
+    public async Task Lock_name_uses_the_converter_and_JSON_name_of_a_property()
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/", [Locked("{body:stay.on}", "{body:rooms.single}")] (Booking booking) => { }));
 
         (await app.Http.PostJsonAsync("", """{"stay":{"on":"01/02/2030"},"rooms":{"single":"02"}}""")).EnsureSuccessStatusCode();
 
-        app.Locks.Granted.ShouldBe(["2030-02-01", "2", "01%2F02%2F2030", "02"]);
+        app.Locks.Acquired.ShouldBe(["2030-02-01", "2", "01%2F02%2F2030", "02"]);
     }
 
     [Theory]
     [InlineData("value=1,50", "v:1.5")]
     [InlineData("value=1.50&__Invariant=value", "v:1.5")]
     [InlineData("value=1.500", "v:1500")]
-    public async Task A_form_of_MVC_is_read_in_the_culture_of_its_request(string form, string name)
+    public async Task MVC_form_value_is_parsed_with_the_request_culture(string form, string name)
     {
         await using var app = await TestApp.StartBareAsync(
             app =>
@@ -108,12 +108,12 @@ public sealed class SpellingTests
 
         await app.Http.PostAsync("controller/form", new StringContent(form, null, "application/x-www-form-urlencoded"));
 
-        app.Locks.Granted.First().ShouldBe(name);
+        app.Locks.Acquired.First().ShouldBe(name);
         app.Services.GetRequiredService<SeenValue>().Value.ShouldBe(decimal.Parse(name[2..], CultureInfo.InvariantCulture));
     }
 
     [Fact]
-    public async Task A_value_that_the_binder_refuses_gets_the_answer_of_the_binder()
+    public async Task Unparsable_value_receives_the_model_binding_error()
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("{id}", [Locked("{id}")] (int id) => id));
 
@@ -123,7 +123,7 @@ public sealed class SpellingTests
     }
 
     [Fact]
-    public async Task The_start_names_the_values_whose_type_it_cannot_know()
+    public async Task Startup_warning_lists_the_placeholders_with_unknown_types()
     {
         await using var app = await TestApp.StartAsync(app =>
         {
@@ -133,7 +133,7 @@ public sealed class SpellingTests
             app.MapPost("text", [Locked("{header:Tenant|trim}")] () => { });
         });
 
-        var (id, text) = app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem();
+        var (id, text) = app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem();
         id.ShouldBe(20);
         text.ShouldContain(": {id} of by-hand/{id}, {body:id|hash} of element, {id} of record/{id}. ");
     }

@@ -11,33 +11,33 @@ internal static class Spellings
     /// <summary>The generators, keyed by the property name in <see cref="AllTypes"/>.</summary>
     public static readonly Dictionary<string, Func<Random, string>> ByType = new()
     {
-        [nameof(AllTypes.Count)] = Whole,
-        [nameof(AllTypes.Large)] = Whole,
-        [nameof(AllTypes.Own)] = Whole,
-        [nameof(AllTypes.Text)] = dice => dice.Pick("7", "07", "a", "A", "true", "True"),
+        [nameof(AllTypes.Count)] = Integer,
+        [nameof(AllTypes.Large)] = Integer,
+        [nameof(AllTypes.Own)] = Integer,
+        [nameof(AllTypes.Text)] = random => random.Pick("7", "07", "a", "A", "true", "True"),
         [nameof(AllTypes.Price)] = Fraction,
         [nameof(AllTypes.Weight)] = Fraction,
-        [nameof(AllTypes.Id)] = dice => dice.AnyCase(dice.Pick(Ids).ToString(dice.Pick("D", "D", "D", "N", "B", "P"))),
-        [nameof(AllTypes.Weekday)] = dice => dice.Pick("Monday", "monday", "1", "01", "Friday", "FRIDAY", "5"),
-        [nameof(AllTypes.Flag)] = dice => dice.AnyCase(dice.Pick("true", "false", "True")),
-        [nameof(AllTypes.Time)] = Moment,
-        [nameof(AllTypes.Instant)] = Moment,
-        [nameof(AllTypes.Day)] = dice => dice.Pick("2030-01-02", "2030-1-2", "2 Jan 2030", "2030-02-01", "1 February 2030"),
-        [nameof(AllTypes.Hour)] = dice => dice.Pick("15:00", "15:00:00", "15:00:00.000", "3:00 PM", "03:00", "03:00:00"),
-        [nameof(AllTypes.Length)] = dice => dice.Pick("01:00:00", "1:00", "0.01:00:00", "1.00:00:00", "1"),
+        [nameof(AllTypes.Id)] = random => random.AnyCase(random.Pick(Ids).ToString(random.Pick("D", "D", "D", "N", "B", "P"))),
+        [nameof(AllTypes.Weekday)] = random => random.Pick("Monday", "monday", "1", "01", "Friday", "FRIDAY", "5"),
+        [nameof(AllTypes.Flag)] = random => random.AnyCase(random.Pick("true", "false", "True")),
+        [nameof(AllTypes.Time)] = Timestamp,
+        [nameof(AllTypes.Instant)] = Timestamp,
+        [nameof(AllTypes.Day)] = random => random.Pick("2030-01-02", "2030-1-2", "2 Jan 2030", "2030-02-01", "1 February 2030"),
+        [nameof(AllTypes.Hour)] = random => random.Pick("15:00", "15:00:00", "15:00:00.000", "3:00 PM", "03:00", "03:00:00"),
+        [nameof(AllTypes.Length)] = random => random.Pick("01:00:00", "1:00", "0.01:00:00", "1.00:00:00", "1"),
     };
 
-    private static T Pick<T>(this Random dice, params T[] all) => all[dice.Next(all.Length)];
+    private static T Pick<T>(this Random random, params T[] all) => all[random.Next(all.Length)];
 
-    private static string AnyCase(this Random dice, string text) => dice.Pick(text, text.ToUpperInvariant());
+    private static string AnyCase(this Random random, string text) => random.Pick(text, text.ToUpperInvariant());
 
-    private static string Whole(Random dice) => dice.Pick("", "", "", "0", "00", "+", "-", "0x", "#") + dice.Pick("0", "7", "10");
+    private static string Integer(Random random) => random.Pick("", "", "", "0", "00", "+", "-", "0x", "#") + random.Pick("0", "7", "10");
 
-    private static string Fraction(Random dice) =>
-        dice.Pick("", "", "0", "-") + dice.Pick("0", "0.0", "1.5", "1.50", "15e-1", "1000", "1,000", "0.00001", "1e-5");
+    private static string Fraction(Random random) =>
+        random.Pick("", "", "0", "-") + random.Pick("0", "0.0", "1.5", "1.50", "15e-1", "1000", "1,000", "0.00001", "1e-5");
 
-    private static string Moment(Random dice) =>
-        dice.Pick(
+    private static string Timestamp(Random random) =>
+        random.Pick(
             "2030-01-02T03:00:00Z", "2030-01-02T03:00Z", "2030-01-02T03:00:00.000Z",
             "2030-01-02T04:00:00Z", "2030-01-02T04:00:00.0Z", "2030-01-02T03:00:00.001Z");
 }

@@ -31,7 +31,7 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
 
     public Task StartAsync()
     {
-        _run = OutsideOfTheFlow.RunAsync(async () => Failure = await Record.ExceptionAsync(RunAsync));
+        _run = SeparateAsyncFlow.RunAsync(async () => Failure = await Record.ExceptionAsync(RunAsync));
         return Task.WhenAny(_isPaused.Task, _run);
     }
 

@@ -9,11 +9,11 @@ public abstract class RaceTests(Databases databases, Provider provider)
     [Tier.Campaign]
     public async Task Generated_races_lose_no_update_and_log_no_warning_within_the_guarantee()
     {
-        var count = OracleTests.Number("ORACLE_RACES", DefaultRaces);
-        var maxFindings = OracleTests.Number("ORACLE_FINDINGS", 3);
+        var count = OracleTests.ReadSetting("ORACLE_RACES", DefaultRaces);
+        var maxFindings = OracleTests.ReadSetting("ORACLE_FINDINGS", 3);
         await using var runner = await RaceRunner.StartAsync(databases, provider);
         List<string> findings = [];
-        foreach (var seed in Enumerable.Range(OracleTests.Number("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < maxFindings))
+        foreach (var seed in Enumerable.Range(OracleTests.ReadSetting("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < maxFindings))
         {
             var race = Race.Generate(provider, seed);
             if (await runner.CheckAsync(race) is { } violation)

@@ -5,7 +5,7 @@ internal static class Allowances
 {
     /// <summary>Returns whether a warning explains the gap that let another holder run between a request's read and its write.</summary>
     /// <remarks>Warning 109, about a second commit under one lease, is only advice and explains no gap.</remarks>
-    public static bool NamesGap(int warning, VisitKind visit, Hold hold, Scenario scenario) => warning switch
+    public static bool ExplainsGap(int warning, VisitKind visit, LockAcquisition hold, Scenario scenario) => warning switch
     {
         // An entity from before the lock, or a read without a recorded token, doesn't stop a previous holder. The write is still checked.
         104 or 110 => visit == VisitKind.EarlierHolder,
@@ -17,7 +17,7 @@ internal static class Allowances
         106 => !hold.Request.IsExclusive,
 
         // Opening the connection records the token, which protects Dapper's reads. Its writes outside of a transaction aren't checked.
-        111 when visit != VisitKind.EarlierHolder || hold.HasBareWrite => hold.HasBareWrite,
+        111 when visit != VisitKind.EarlierHolder || hold.HasDirectWrite => hold.HasDirectWrite,
 
         // That token isn't recorded in a TransactionScope, nor again after SQL that switches the schema.
         111 => scenario.AllSteps.Any(step => step.Act is Act.TransactionScope or Act.SetSearchPathOrUseByDapper or Act.SetSearchPathOrUse or Act.SetConfig),
@@ -25,7 +25,7 @@ internal static class Allowances
     };
 
     /// <summary>Returns whether a gap is a documented limit for which the library logs no warning.</summary>
-    public static bool NeedsNoWarning(Hold hold, Play play, Scenario scenario) =>
+    public static bool NeedsNoWarning(LockAcquisition hold, ScenarioRun play, Scenario scenario) =>
 
         // The library doesn't see commands on a connection that was open before the lock.
         hold.HasUsedOlderConnection
@@ -38,6 +38,6 @@ internal static class Allowances
 
     /// <summary>Returns whether a step can fail without a newer holder, because its lease is known to be lost.</summary>
     /// <remarks><c>SqlFence</c> and <c>[Fenced]</c> check the lease in addition to the fence row.</remarks>
-    public static bool MayRefuseLostLease(Scenario scenario, Result result) =>
+    public static bool MayRejectLostLease(Scenario scenario, Result result) =>
         result.Step.Act == Act.SqlFenceOnOwnConnection || scenario.AllSteps.Any(step => step.Act == Act.SendFenced);
 }

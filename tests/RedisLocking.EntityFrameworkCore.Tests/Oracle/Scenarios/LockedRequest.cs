@@ -26,7 +26,7 @@ internal sealed record LockedRequest(string Name, object Message, bool IsExclusi
     public static IEnumerable<string> Names => ByAct.Values.Select(request => request.Name).Distinct(StringComparer.Ordinal);
 
     /// <summary>Returns the request that a step sends, or null if it sends none.</summary>
-    public static LockedRequest? Of(Act act) => ByAct.GetValueOrDefault(act);
+    public static LockedRequest? Find(Act act) => ByAct.GetValueOrDefault(act);
 
     /// <summary>Returns a message that acquires the lock exclusively.</summary>
     public static object Excluding(string name) => name == ReadWriteName ? new UnderWriteLock(name) : new UnderMutex(name);

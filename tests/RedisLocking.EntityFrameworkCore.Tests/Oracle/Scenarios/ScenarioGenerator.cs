@@ -2,7 +2,7 @@ using CsCheck;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
-/// <summary>Generates the scenario for a seed. It can generate steps on which plain EF Core would deadlock, because <see cref="Play"/> skips those.</summary>
+/// <summary>Generates the scenario for a seed. It can generate steps on which plain EF Core would deadlock, because <see cref="ScenarioRun"/> skips those.</summary>
 internal sealed class ScenarioGenerator
 {
     private readonly PCG _dice;
@@ -43,13 +43,13 @@ internal sealed class ScenarioGenerator
 
     private Node[] LateSave() => OneOf((3, Save), (1, () => InTransaction(Save())));
 
-    private Node[] Send(int depth) => Step(AnyLock(), [.. Body(depth, most: 3), .. OneOf((2, Nothing), (1, Change))]);
+    private Node[] Send(int depth) => Step(AnyLock(), [.. Body(depth, max: 3), .. OneOf((2, Nothing), (1, Change))]);
 
     private Act AnyLock() => Pick(
         (10, Act.SendMutex), (4, Act.SendOtherMutex), (3, Act.SendWrite), (2, Act.SendRead), (1, Act.SendPermits), (1, Act.SendMutexWithMinHold),
         (1, Act.SendPermitsWithMinHold));
 
-    private Node[] Body(int depth, int most) => Repeat(1, most, () => depth == 0 ? Statement() : OneOf(
+    private Node[] Body(int depth, int max) => Repeat(1, max, () => depth == 0 ? Statement() : OneOf(
         (12, Statement),
         (3, () => InTransaction(Body(depth - 1, 2))),
         (3, () => SecondContext(Body(depth - 1, 2))),
@@ -82,7 +82,7 @@ internal sealed class ScenarioGenerator
         var move = Pick(
             (2, Act.SetConnectionString), (3, Act.SetStringOfDbConnection), (3 * OnServer, Act.SetSearchPathOrUse),
             (OnServer, Act.SetSearchPathOrUseByDapper), (3 * OnPostgreSql, Act.SetLocalSearchPath), (2 * OnPostgreSql, Act.SetConfig));
-        Node[] work = [.. Read(), .. Body(depth: 1, most: 1), .. Write()];
+        Node[] work = [.. Read(), .. Body(depth: 1, max: 1), .. Write()];
         Node[] send = OneOf(
             (4, () => Step(Act.SendMutex, [.. Maybe(Read), .. Keeping([.. Maybe(Read), .. Step(move), .. work])])),
             (2, () => Keeping(Step(Act.SendMutex, [.. Maybe(Read), .. Step(move), .. work]))),
@@ -149,8 +149,8 @@ internal sealed class ScenarioGenerator
 
     private Node[] Maybe(Func<Node[]> steps) => OneOf((1, steps), (1, Nothing));
 
-    private Node[] Repeat(int least, int most, Func<Node[]> steps) =>
-        [.. Enumerable.Range(0, least + (int)_dice.Next((uint)(most - least + 1))).SelectMany(_ => steps())];
+    private Node[] Repeat(int min, int max, Func<Node[]> steps) =>
+        [.. Enumerable.Range(0, min + (int)_dice.Next((uint)(max - min + 1))).SelectMany(_ => steps())];
 
     private Node[] OneOf(params (int Weight, Func<Node[]> Steps)[] choices) => Pick(choices)();
 

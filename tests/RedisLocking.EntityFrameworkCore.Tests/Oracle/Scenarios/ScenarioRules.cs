@@ -19,26 +19,26 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     public int Waiters { get; private set; }
 
     /// <summary>How many scenarios have failed because a later holder had read.</summary>
-    public int Refusals { get; private set; }
+    public int Rejections { get; private set; }
 
     /// <summary>How many earlier holders were stopped by a read of the scenario.</summary>
     public int StoppedHolders { get; private set; }
 
     /// <summary>Gets the number of gaps that a warning has explained.</summary>
-    public int NamedGaps { get; private set; }
+    public int ExplainedGaps { get; private set; }
 
     /// <summary>
     /// Checks the scenario alone, and with the visits that the seed selects. A previous holder always visits after the first read in a tenant.
     /// </summary>
-    public Task<Breach?> CheckAsync(Scenario scenario, int seed) => CheckAsync(scenario, chances => chances
+    public Task<Violation?> CheckAsync(Scenario scenario, int seed) => CheckAsync(scenario, chances => chances
         .GroupBy(visit => visit.Kind)
-        .Where(kind => kind.Key != (seed % 2 == 0 ? VisitKind.LaterHolderAfterLoss : VisitKind.LossWithoutRival))
+        .Where(kind => kind.Key != (seed % 2 == 0 ? VisitKind.LaterHolderAfterLoss : VisitKind.LossWithoutOtherHolder))
         .Select(kind => kind.ElementAt(seed / 2 % kind.Count()))
         .Union(chances.Where(visit => visit is { Kind: VisitKind.EarlierHolder, Place.Number: > 0 }).Take(1))
         .OrderBy(visit => visit.Kind));
 
     /// <summary>Removes parts of a scenario for as long as it still violates the same rule at some moment.</summary>
-    public async Task<Breach> ShrinkAsync(Breach breach)
+    public async Task<Violation> ShrinkAsync(Violation breach)
     {
         foreach (var smaller in breach.Scenario.Smaller())
         {
@@ -54,7 +54,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     // A visitor needs the tables to exist from the beginning.
     private static bool CanMeet(Scenario scenario, Visit visit) => !scenario.Has(Setup.TenantIsEmpty) || visit.Place.Number == 0;
 
-    private async Task<Breach?> CheckAsync(Scenario scenario, Func<Visit[], IEnumerable<Visit>> choose)
+    private async Task<Violation?> CheckAsync(Scenario scenario, Func<Visit[], IEnumerable<Visit>> choose)
     {
         var plain = await runner.RunAsync(scenario, hasFencing: false);
         if (plain.Results.Find(result => Outcome.Causes(result.Failure).Any(cause => cause is DbException)) is { } invalid)
@@ -66,21 +66,21 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
 
         var alone = await runner.RunAsync(scenario, hasFencing: true);
         if (alone.Compare(plain) is { } difference)
-            return new Breach(scenario, null, "Alone, it differs from plain EF Core.", difference);
-        if (alone.Overstay is { } overstay)
-            return new Breach(scenario, null, "Alone, a lock outlasts its work.", overstay);
+            return new Violation(scenario, null, "Alone, it differs from plain EF Core.", difference);
+        if (alone.LateRelease is { } overstay)
+            return new Violation(scenario, null, "Alone, a lock outlasts its work.", overstay);
 
-        foreach (var visit in choose([.. alone.Chances.Distinct().Where(visit => CanMeet(scenario, visit))]))
+        foreach (var visit in choose([.. alone.PossibleVisits.Distinct().Where(visit => CanMeet(scenario, visit))]))
         {
             var visited = await runner.RunAsync(scenario, hasFencing: true, visit);
             if (await FindBrokenRuleAsync(scenario, visited, plain) is var (rule, evidence))
-                return new Breach(scenario, visit.Kind, rule, $"{visited.Visitor!.Moment}\n{evidence}");
+                return new Violation(scenario, visit.Kind, rule, $"{visited.Visitor!.Moment}\n{evidence}");
         }
 
         return null;
     }
 
-    private async Task<(string Rule, string Evidence)?> FindBrokenRuleAsync(Scenario scenario, Play visited, Play plain)
+    private async Task<(string Rule, string Evidence)?> FindBrokenRuleAsync(Scenario scenario, ScenarioRun visited, ScenarioRun plain)
     {
         var (visitor, kind) = (visited.Visitor!, visited.Visitor!.Visit.Kind);
         if (visitor.Failure is not null || (kind == VisitKind.Waiter && !visitor.HasRun))
@@ -95,23 +95,23 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
             if (visited.FirstDifference(plain)?.Actual is not { } first || !ReportsLoss(first.Failure))
                 return ("It differs from plain EF Core without a LockLostException.", difference);
             if (kind is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss && visitor.HasRun)
-                Refusals++;
-            else if (kind is not (VisitKind.LossWithoutRival or VisitKind.LaterHolderAfterLoss) || !Allowances.MayRefuseLostLease(scenario, first))
+                Rejections++;
+            else if (kind is not (VisitKind.LossWithoutOtherHolder or VisitKind.LaterHolderAfterLoss) || !Allowances.MayRejectLostLease(scenario, first))
                 return (kind == VisitKind.Waiter ? "It is rejected while a waiter runs." : "It is rejected although no newer token is recorded.", difference);
         }
 
         return await FindSilentGapAsync(scenario, visited);
     }
 
-    private async Task<(string Rule, string Evidence)?> FindSilentGapAsync(Scenario scenario, Play visited)
+    private async Task<(string Rule, string Evidence)?> FindSilentGapAsync(Scenario scenario, ScenarioRun visited)
     {
         var visit = visited.Visitor!.Visit;
         foreach (var (hold, evidence) in visited.Visitor.Interleaved(visited).Where(gap => !Allowances.NeedsNoWarning(gap.Hold, visited, scenario)))
         {
             var warnings = await runner.WarningsAsync(scenario, visit);
-            if (warnings.Any(warning => Allowances.NamesGap(warning, visit.Kind, hold, scenario)))
+            if (warnings.Any(warning => Allowances.ExplainsGap(warning, visit.Kind, hold, scenario)))
             {
-                NamedGaps++;
+                ExplainedGaps++;
                 continue;
             }
 
@@ -126,7 +126,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
 }
 
 /// <summary>Represents a scenario that violates a rule, either alone or with one kind of visit.</summary>
-internal sealed record Breach(Scenario Scenario, VisitKind? Visit, string Rule, string Evidence)
+internal sealed record Violation(Scenario Scenario, VisitKind? Visit, string Rule, string Evidence)
 {
     public override string ToString() => $"{Rule}\n{Scenario}{Evidence}\n";
 }

@@ -9,18 +9,18 @@ internal sealed class ScenarioRunner : IAsyncDisposable
     // Clocks that start at the same time share their tokens, so no other test may use this start time.
     private static readonly DateTimeOffset Start = new(2032, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    private readonly Place[] _places;
+    private readonly ScenarioDatabase[] _places;
     private readonly ManualTime _time = new(Start);
     private readonly TestLocks _locks, _earlierLocks, _laterLocks;
     private readonly Dictionary<(TestLocks, bool HasFencing, bool IsPoolOfOne), Server> _servers = [];
 
     // The lock provider with the later time issues the higher tokens.
-    private ScenarioRunner(Place[] places) => (_places, _locks, _earlierLocks, _laterLocks) =
+    private ScenarioRunner(ScenarioDatabase[] places) => (_places, _locks, _earlierLocks, _laterLocks) =
         (places, new(_time), new(new ManualTime(Start.AddYears(-1))), new(new ManualTime(Start.AddYears(20))));
 
-    public static async Task<ScenarioRunner> StartAsync(Databases databases, Provider provider) => new(await Place.CreateAsync(databases, provider));
+    public static async Task<ScenarioRunner> StartAsync(Databases databases, Provider provider) => new(await ScenarioDatabase.CreateAsync(databases, provider));
 
-    public Task<Play> RunAsync(Scenario scenario, bool hasFencing, Visit? visit = null) =>
+    public Task<ScenarioRun> RunAsync(Scenario scenario, bool hasFencing, Visit? visit = null) =>
         RunAsync(scenario, ServerOf(_locks, hasFencing, scenario.Has(Setup.PoolOfOne)), visit);
 
     /// <summary>Runs the scenario again in a new simulated process, which hasn't logged any warning yet, and returns the event IDs of its warnings.</summary>
@@ -37,11 +37,11 @@ internal sealed class ScenarioRunner : IAsyncDisposable
             await owned.DisposeAsync();
     }
 
-    private async Task<Play> RunAsync(Scenario scenario, Server server, Visit? visit)
+    private async Task<ScenarioRun> RunAsync(Scenario scenario, Server server, Visit? visit)
     {
         var locksOfVisitor = visit?.Kind switch { VisitKind.Waiter => _locks, VisitKind.EarlierHolder => _earlierLocks, _ => _laterLocks };
         var visitor = visit is null ? null : new Visitor(visit, ServerOf(locksOfVisitor, hasFencing: true, isPoolOfOne: false));
-        var play = new Play(scenario, server, _places[0], _places[scenario.Has(Setup.TenantIsEmpty) ? 2 : 1], visitor);
+        var play = new ScenarioRun(scenario, server, _places[0], _places[scenario.Has(Setup.TenantIsEmpty) ? 2 : 1], visitor);
         await play.RunAsync();
 
         if (_locks.Held.Count > 0)

@@ -17,13 +17,13 @@ internal enum VisitKind
     LaterHolderAfterLoss,
 
     /// <summary>The lease is lost, but no other holder acquires the lock.</summary>
-    LossWithoutRival,
+    LossWithoutOtherHolder,
 }
 
 /// <summary>Represents what happens to one of a scenario's locks at one moment.</summary>
-internal sealed record Visit(VisitKind Kind, int Moment, string Name, Place Place)
+internal sealed record Visit(VisitKind Kind, int Moment, string Name, ScenarioDatabase Place)
 {
-    public static IEnumerable<Visit> Offered(int moment, List<Hold> holds, Place[] places, Server server) =>
+    public static IEnumerable<Visit> Offered(int moment, List<LockAcquisition> holds, ScenarioDatabase[] places, Server server) =>
         from hold in holds
         from place in places
         from kind in Enum.GetValues<VisitKind>()
@@ -31,10 +31,10 @@ internal sealed record Visit(VisitKind Kind, int Moment, string Name, Place Plac
         select new Visit(kind, moment, hold.Request.Name, place);
 
     // Losing a lease with a MinHold would make its lock available to the later requests of the scenario.
-    private static bool IsOffered(VisitKind kind, Hold hold, Place place, Server server) => kind switch
+    private static bool IsOffered(VisitKind kind, LockAcquisition hold, ScenarioDatabase place, Server server) => kind switch
     {
         VisitKind.Waiter => hold.Request is { IsExclusive: true, HasMinHold: false } && server.Holds(hold.Request.Name),
-        VisitKind.LossWithoutRival or VisitKind.LaterHolderAfterLoss => !hold.Request.HasMinHold && server.Holds(hold.Request.Name),
+        VisitKind.LossWithoutOtherHolder or VisitKind.LaterHolderAfterLoss => !hold.Request.HasMinHold && server.Holds(hold.Request.Name),
         VisitKind.EarlierHolder => hold.Request.IsExclusive && hold.PlacesRead.Contains(place.Number),
         _ => true,
     };
@@ -52,7 +52,7 @@ internal sealed class Visitor(Visit visit, Server server)
     private readonly TaskCompletionSource<bool> _mayWrite = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task<bool> _earlier = Task.FromResult(false);
     private SortedDictionary<int, int>? _seen;
-    private Hold[] _overtaken = [];
+    private LockAcquisition[] _overtaken = [];
 
     public Visit Visit => visit;
 
@@ -65,7 +65,7 @@ internal sealed class Visitor(Visit visit, Server server)
     public Exception? Failure { get; private set; }
 
     /// <summary>Returns the requests that this one has interleaved with, which are those whose rows have changed since the visit.</summary>
-    public IEnumerable<(Hold Hold, string Evidence)> Interleaved(Play play) =>
+    public IEnumerable<(LockAcquisition Hold, string Evidence)> Interleaved(ScenarioRun play) =>
         from hold in _overtaken
         let evidence = Run.CompareRows(hold.Describe(_seen), hold.Describe(play.Changes[visit.Place.Number]))
         where evidence is not null
@@ -76,33 +76,33 @@ internal sealed class Visitor(Visit visit, Server server)
         if (visit.Kind != VisitKind.EarlierHolder)
             return;
 
-        _earlier = OutsideOfTheFlow.RunAsync(RequestAsync);
+        _earlier = SeparateAsyncFlow.RunAsync(RequestAsync);
         await await Task.WhenAny(_hasRead.Task, _earlier);
     }
 
-    public void Reach(Play play, int moment, string description)
+    public void Reach(ScenarioRun play, int moment, string description)
     {
         var isDue = visit.Kind == VisitKind.Waiter ? moment >= visit.Moment && !HasRun && !play.Server.Holds(visit.Name) : moment == visit.Moment;
         if (!isDue || Failure is not null)
             return;
 
         Moment = $"{visit.Kind} of '{visit.Name}' in place {visit.Place.Number}, {description}.";
-        if (visit.Kind is VisitKind.LossWithoutRival or VisitKind.LaterHolderAfterLoss)
+        if (visit.Kind is VisitKind.LossWithoutOtherHolder or VisitKind.LaterHolderAfterLoss)
             play.Server.Locks.Lose(visit.Name);
-        if (visit.Kind == VisitKind.LossWithoutRival || visit.Place.HasSqliteWriter)
+        if (visit.Kind == VisitKind.LossWithoutOtherHolder || visit.Place.HasSqliteWriter)
             return;
 
         var isEarlier = visit.Kind == VisitKind.EarlierHolder;
         _mayWrite.TrySetResult(true);
-        HasRun = (isEarlier ? _earlier : OutsideOfTheFlow.RunAsync(RequestAsync)).GetAwaiter().GetResult();
+        HasRun = (isEarlier ? _earlier : SeparateAsyncFlow.RunAsync(RequestAsync)).GetAwaiter().GetResult();
         if (!HasRun)
             return;
 
-        _seen = OutsideOfTheFlow.RunAsync(() => Task.FromResult(visit.Place.ReadChanges())).GetAwaiter().GetResult();
+        _seen = SeparateAsyncFlow.RunAsync(() => Task.FromResult(visit.Place.ReadChanges())).GetAwaiter().GetResult();
         _overtaken = [.. play.Holds.Where(hold => hold.Request.Name == visit.Name && (!isEarlier || hold.PlacesRead.Contains(visit.Place.Number)))];
     }
 
-    public async Task EndAsync(Play play)
+    public async Task EndAsync(ScenarioRun play)
     {
         Reach(play, int.MaxValue, "at the end");
         _mayWrite.TrySetResult(false);

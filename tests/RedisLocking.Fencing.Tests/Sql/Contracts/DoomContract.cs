@@ -13,28 +13,28 @@ public abstract class DoomContract(Driver driver)
     [InlineData("no table")]
     [InlineData("refused twice")]
     [InlineData("answer")]
-    public async Task Neither_earlier_writes_nor_later_ones_nor_a_savepoint_reach_a_commit(string why)
+    public async Task Rejected_transaction_commits_no_writes_even_after_a_rollback_to_a_savepoint(string reason)
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
-        await database.Answers.BeginAsync("key", new(2), new byte[1], TimeSpan.FromDays(1));
+        await database.ResponseStore.BeginAsync("key", new(2), new byte[1], TimeSpan.FromDays(1));
         await using var writer = await database.BeginAsync();
         await writer.WriteAsync(Stale);
         var isSqlServer = driver.Dialect == SqlFenceDialect.SqlServer;
         await writer.Connection.ExecuteAsync(isSqlServer ? "SAVE TRANSACTION early" : "SAVEPOINT early", transaction: writer.Transaction);
 
-        await (why switch
+        await (reason switch
         {
             "known to be lost" =>
                 database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 9) { IsLost = true }).ShouldThrowAsync<LockLostException>(),
             "no table" => new SqlFence("absent", driver.Dialect).GuardAsync(writer.Transaction, Stale).ShouldThrowAsync<InvalidOperationException>(),
-            "answer" => database.Answers.KeepAsync(writer.Transaction, new("key", new(1), new byte[1], new byte[1], TimeSpan.FromDays(1)))
+            "answer" => database.ResponseStore.KeepAsync(writer.Transaction, new("key", new(1), new byte[1], new byte[1], TimeSpan.FromDays(1)))
                 .ShouldThrowAsync<LockLostException>(),
             _ => (Task)database.Fence.GuardAsync(writer.Transaction, Stale).ShouldThrowAsync<LockLostException>(),
         });
-        if (why == "refused twice")
+        if (reason == "refused twice")
             (await Record.ExceptionAsync(() => database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 9)))).ShouldNotBeNull();
 
-        await writer.GoOnRegardlessAsync(Stale, isSqlServer ? "ROLLBACK TRANSACTION early" : "ROLLBACK TO SAVEPOINT early");
+        await writer.ContinueAfterFailureAsync(Stale, isSqlServer ? "ROLLBACK TRANSACTION early" : "ROLLBACK TO SAVEPOINT early");
         (await database.TokensAsync()).ShouldBeEmpty();
     }
 
@@ -43,7 +43,7 @@ public abstract class DoomContract(Driver driver)
     [InlineData("SELECT 1")]
     [InlineData("SIGNAL SQLSTATE '45000'")]
     [InlineData("ROLLBACK; BEGIN; SIGNAL SQLSTATE '45000'")]
-    public async Task The_same_holds_for_a_dialect_of_ones_own_whatever_it_does_to_fail(string? doom)
+    public async Task Rejected_transaction_commits_nothing_with_any_custom_Doom_statement(string? doom)
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         var fence = new SqlFence(dialect: new SqlFenceDialect { Guard = "SELECT token FROM {table} WHERE token < @token", CreateTable = "", Doom = doom });
@@ -52,12 +52,12 @@ public abstract class DoomContract(Driver driver)
 
         await fence.GuardAsync(writer.Transaction, Stale).ShouldThrowAsync<LockLostException>();
 
-        await writer.GoOnRegardlessAsync(Stale);
+        await writer.ContinueAfterFailureAsync(Stale);
         (await database.TokensAsync()).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task A_refused_transaction_holds_no_lock_and_its_connection_can_be_used_again()
+    public async Task Rejected_transaction_holds_no_row_lock_and_its_connection_can_be_reused()
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var writer = await database.BeginAsync();
@@ -83,7 +83,7 @@ public abstract class DoomContract(Driver driver)
     }
 
     [Fact]
-    public async Task The_pool_gets_a_usable_connection_back_even_if_the_transaction_is_never_ended()
+    public async Task Connection_of_a_rejected_transaction_is_usable_after_returning_to_the_pool()
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         var writer = await database.BeginAsync();

@@ -6,20 +6,20 @@ namespace RedisLocking.Fencing.Tests.Sql;
 public abstract class GuardContract(Driver driver)
 {
     [Fact]
-    public async Task A_stale_holder_is_refused_and_nothing_of_its_write_stays()
+    public async Task Stale_holder_is_rejected_and_its_write_is_discarded()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await database.WriteAsync(new TestLease("order:42", 2));
 
-        var refused = await database.WriteAsync(new TestLease("order:42", 1)).ShouldThrowAsync<LockLostException>();
+        var exception = await database.WriteAsync(new TestLease("order:42", 1)).ShouldThrowAsync<LockLostException>();
 
-        refused.Name.ShouldBe(new LockName("order:42"));
-        refused.Message.ShouldContain("lock_fence");
+        exception.Name.ShouldBe(new LockName("order:42"));
+        exception.Message.ShouldContain("lock_fence");
         (await database.TokensAsync()).ShouldBe([2]);
     }
 
     [Fact]
-    public async Task Later_holders_pass_and_the_fence_keeps_the_latest()
+    public async Task Newer_holders_are_accepted_and_the_fence_row_stores_the_newest()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
 
@@ -31,7 +31,7 @@ public abstract class GuardContract(Driver driver)
     }
 
     [Fact]
-    public async Task One_lease_guards_many_transactions()
+    public async Task One_lease_can_guard_multiple_transactions()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         var lease = new TestLease("order:42", 7);
@@ -44,7 +44,7 @@ public abstract class GuardContract(Driver driver)
 
     // A failover to a Redis server whose clock is behind can issue a token again.
     [Fact]
-    public async Task The_same_token_of_another_lease_is_refused()
+    public async Task Same_token_from_another_lease_is_rejected()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await database.WriteAsync(new TestLease("order:42", 7, "first"));
@@ -55,7 +55,7 @@ public abstract class GuardContract(Driver driver)
     }
 
     [Fact]
-    public async Task A_fence_that_was_raised_refuses_who_came_before_and_nobody_after()
+    public async Task RaiseAsync_rejects_older_leases_and_accepts_newer_ones()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await database.WriteAsync(new TestLease("order:42", 7, "evicted"));
@@ -69,7 +69,7 @@ public abstract class GuardContract(Driver driver)
     }
 
     [Fact]
-    public async Task A_transaction_that_is_rolled_back_leaves_the_fence_as_it_was()
+    public async Task Rolled_back_transaction_leaves_the_fence_row_unchanged()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await using (var writer = await database.BeginAsync())
@@ -81,7 +81,7 @@ public abstract class GuardContract(Driver driver)
     }
 
     [Fact]
-    public async Task A_lease_that_is_known_to_be_lost_is_refused_without_asking_the_database()
+    public async Task Lost_lease_is_rejected_without_accessing_the_database()
     {
         await using var database = await TestDatabase.CreateAsync(driver, withTables: false);
 
@@ -89,7 +89,7 @@ public abstract class GuardContract(Driver driver)
     }
 
     [Fact]
-    public async Task Every_name_has_a_fence_of_its_own()
+    public async Task Every_lock_name_has_a_separate_fence_row()
     {
         var stem = new string('x', LockName.MaxBytes - 1);
         string[] names =
@@ -109,7 +109,7 @@ public abstract class GuardContract(Driver driver)
     }
 
     [Fact]
-    public async Task A_lease_of_several_locks_passes_with_each_of_them_or_not_at_all()
+    public async Task Lease_of_multiple_locks_is_recorded_for_all_of_them_or_for_none()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         var a = new TestLease("account:a", 5, "a5");
@@ -127,7 +127,7 @@ public abstract class GuardContract(Driver driver)
     [InlineData("committed")]
     [InlineData("rolled back")]
     [InlineData("closed")]
-    public async Task GuardAsync_TransactionHasEnded_SaysSo(string how)
+    public async Task GuardAsync_TransactionHasEnded_Throws(string how)
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await using var writer = await database.BeginAsync();
@@ -138,16 +138,16 @@ public abstract class GuardContract(Driver driver)
             _ => writer.Connection.CloseAsync(),
         });
 
-        var refused = await Should.ThrowAsync<ArgumentException>(() => database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 1)));
+        var exception = await Should.ThrowAsync<ArgumentException>(() => database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 1)));
 
-        refused.ParamName.ShouldBe("transaction");
+        exception.ParamName.ShouldBe("transaction");
         (await database.FencesAsync()).ShouldBeEmpty();
     }
 
     private static async Task RaiseAsync(TestDatabase database, long token)
     {
         await using var administrator = await database.BeginAsync();
-        await database.Fence.RaiseAsync(administrator.Transaction, "order:42", new FencingToken(token)).WithPatience();
+        await database.Fence.RaiseAsync(administrator.Transaction, "order:42", new FencingToken(token)).WithTestTimeout();
         await administrator.CommitAsync();
     }
 }

@@ -6,30 +6,30 @@ namespace RedisLocking.Fencing.Tests.Sql;
 /// <summary>Tests the overall guarantee: in commit order, fencing tokens never decrease.</summary>
 public abstract class HistoryContract(Driver driver)
 {
-    private const int Histories = 200, AtOnce = 20, Resources = 4, Tokens = 60;
+    private const int Histories = 200, MaxConcurrency = 20, Resources = 4, Tokens = 60;
 
     [Fact]
-    public async Task Whatever_holders_do_at_once_committed_tokens_never_fall()
+    public async Task Committed_tokens_never_decrease_with_concurrent_holders()
     {
         var output = TestContext.Current.TestOutputHelper!;
         var seed = Environment.TickCount;
         output.WriteLine($"seed {seed}");
         await using var database = await TestDatabase.CreateAsync(driver);
         var leases = Leases(new Random(seed));
-        using var atOnce = new SemaphoreSlim(AtOnce);
+        using var throttle = new SemaphoreSlim(MaxConcurrency);
 
         var outcomes = await Task.WhenAll(Enumerable.Range(0, Histories).Select(async number =>
         {
-            await atOnce.WaitAsync();
+            await throttle.WaitAsync();
             try
             {
                 return await WriteAsync(database, leases[number], new Random(seed + number));
             }
             finally
             {
-                atOnce.Release();
+                throttle.Release();
             }
-        })).WithPatience();
+        })).WithTestTimeout();
 
         output.WriteLine(string.Join(", ", outcomes.CountBy(outcome => outcome)));
         outcomes.ShouldContain(Outcome.Committed);
@@ -44,7 +44,7 @@ public abstract class HistoryContract(Driver driver)
     {
         Committed,
         RolledBack,
-        Refused,
+        Rejected,
         Deadlock,
     }
 
@@ -74,7 +74,7 @@ public abstract class HistoryContract(Driver driver)
         }
         catch (LockLostException)
         {
-            return Outcome.Refused;
+            return Outcome.Rejected;
         }
         catch (DbException failure) when (failure.Data["Server Error Code"] is 1213)
         {

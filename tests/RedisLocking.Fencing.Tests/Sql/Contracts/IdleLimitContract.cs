@@ -9,10 +9,10 @@ public abstract class IdleLimitContract(Driver driver)
 {
     private static readonly TestLease Stale = new("order:42", 1), Paused = new("order:42", 3);
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(1), Long = TimeSpan.FromMinutes(5);
-    private static readonly AnswerToKeep Answer = new("key", new(3), new byte[1], new byte[1], TimeSpan.FromDays(1));
+    private static readonly AnswerToKeep Response = new("key", new(3), new byte[1], new byte[1], TimeSpan.FromDays(1));
 
     [Fact]
-    public async Task A_holder_that_is_paused_after_its_guard_does_not_block_the_next_one()
+    public async Task Holder_that_is_paused_after_its_guard_does_not_block_the_next_one()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         var paused = await database.BeginAsync();
@@ -27,14 +27,14 @@ public abstract class IdleLimitContract(Driver driver)
     }
 
     [Fact]
-    public async Task A_request_that_is_paused_after_its_answer_does_not_block_the_next_one()
+    public async Task Request_that_is_paused_after_storing_its_response_does_not_block_the_next_one()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         var paused = await database.BeginAsync();
         await using var connection = paused.Connection;
-        await using var limit = await database.Answers.KeepAsync(paused.Transaction, Answer, Short);
+        await using var limit = await database.ResponseStore.KeepAsync(paused.Transaction, Response, Short);
 
-        var record = await database.Answers.BeginAsync("key", new(4), Answer.Request, Answer.KeepFor).WithPatience();
+        var record = await database.ResponseStore.BeginAsync("key", new(4), Response.Request, Response.KeepFor).WithTestTimeout();
 
         (record.Token.Value, record.Answer.HasValue).ShouldBe((4, false));
         (await Record.ExceptionAsync(paused.CommitAsync)).ShouldNotBeNull();
@@ -44,7 +44,7 @@ public abstract class IdleLimitContract(Driver driver)
     [InlineData("committed")]
     [InlineData("open")]
     [InlineData("refused")]
-    public async Task The_connection_gets_its_own_setting_back(string how)
+    public async Task Original_idle_setting_is_restored_on_the_connection(string how)
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var writer = await database.BeginAsync();
@@ -66,7 +66,7 @@ public abstract class IdleLimitContract(Driver driver)
         async Task<IAsyncDisposable> GuardAndKeepAsync()
         {
             await using var first = await database.Fence.GuardAsync(writer.Transaction, Paused, 2 * Long);
-            var second = await database.Answers.KeepAsync(writer.Transaction, Answer, Long);
+            var second = await database.ResponseStore.KeepAsync(writer.Transaction, Response, Long);
             (await ReadAsync(writer)).ShouldBeOneOf("5min", "300");
             if (how == "committed")
                 await writer.CommitAsync();
@@ -77,7 +77,7 @@ public abstract class IdleLimitContract(Driver driver)
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task A_scope_leaves_no_limit_in_the_pool(long token)
+    public async Task TransactionScope_leaves_no_idle_limit_on_the_pooled_connection(long token)
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         string? before;
@@ -99,7 +99,7 @@ public abstract class IdleLimitContract(Driver driver)
     }
 
     [Fact]
-    public async Task Without_a_limit_nothing_is_set_and_a_stricter_setting_stays()
+    public async Task Idle_limit_is_not_set_by_default_and_does_not_relax_a_stricter_setting()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await using var writer = await database.BeginAsync();

@@ -15,18 +15,18 @@ public abstract class MySqlContract(Driver driver)
     [InlineData("DROP PRIMARY KEY, ADD PRIMARY KEY ({0}, token)")]
     [InlineData("MODIFY {0} varchar(700)")]
     [InlineData("MODIFY {0} varbinary(255)")]
-    public async Task A_table_that_cannot_lock_the_row_of_a_name_is_refused(string change)
+    public async Task Table_that_cannot_lock_the_correct_row_is_rejected(string change)
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await database.ExecuteAsync($"ALTER TABLE lock_fence MODIFY lease_id varbinary(100), {change.Replace("{0}", "resource", StringComparison.Ordinal)}");
         await database.ExecuteAsync($"ALTER TABLE idempotent_answers MODIFY request varbinary(9), MODIFY answer varbinary(9), {change.Replace("{0}", "name", StringComparison.Ordinal)}");
 
         (await database.WriteAsync(Lease).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("InnoDB");
-        (await database.Answers.FindAsync("key").AsTask().ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("InnoDB");
+        (await database.ResponseStore.FindAsync("key").AsTask().ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("InnoDB");
     }
 
     [Fact]
-    public async Task A_transaction_that_the_server_has_ended_is_not_guarded()
+    public async Task Guard_throws_in_a_transaction_that_the_database_has_ended()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await using var writer = await database.BeginAsync();
@@ -34,19 +34,19 @@ public abstract class MySqlContract(Driver driver)
 
         (await database.Fence.GuardAsync(writer.Transaction, Lease).ShouldThrowAsync<ArgumentException>()).Message.ShouldContain("has ended");
 
-        await writer.GoOnRegardlessAsync(Lease);
+        await writer.ContinueAfterFailureAsync(Lease);
         (await database.FencesAsync()).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task Answers_are_stored_and_removed_on_a_connection_without_automatic_commits()
+    public async Task Responses_are_stored_and_removed_with_autocommit_turned_off()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await database.ExecuteAsync("SET autocommit = 0");
 
-        await database.Answers.BeginAsync("ended", new(1), new byte[1], -TimeSpan.FromDays(1));
-        await database.Answers.BeginAsync("lasts", new(1), new byte[1], TimeSpan.FromDays(1));
-        (await database.Answers.RemoveOldRowsAsync()).ShouldBe(1);
+        await database.ResponseStore.BeginAsync("ended", new(1), new byte[1], -TimeSpan.FromDays(1));
+        await database.ResponseStore.BeginAsync("lasts", new(1), new byte[1], TimeSpan.FromDays(1));
+        (await database.ResponseStore.RemoveOldRowsAsync()).ShouldBe(1);
 
         await using var pooled = await database.OpenAsync();
         (await pooled.ExecuteScalarAsync<int>("SELECT @@autocommit")).ShouldBe(0);
@@ -54,7 +54,7 @@ public abstract class MySqlContract(Driver driver)
     }
 
     [Fact]
-    public async Task A_connection_with_another_character_set_finds_the_same_row()
+    public async Task Connection_with_another_character_set_finds_the_same_fence_row()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await database.GuardAsync(new TestLease("größe:😀", 2));

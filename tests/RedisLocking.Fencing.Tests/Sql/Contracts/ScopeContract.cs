@@ -11,7 +11,7 @@ public abstract class ScopeContract(Driver driver)
     private static readonly TestLease Latest = new("order:42", 3);
 
     [Fact]
-    public async Task What_is_written_after_the_guard_is_committed_with_the_scope()
+    public async Task Writes_after_the_guard_are_committed_with_the_scope()
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         using (var scope = Begin())
@@ -27,7 +27,7 @@ public abstract class ScopeContract(Driver driver)
     }
 
     [Fact]
-    public async Task A_scope_that_is_not_completed_leaves_the_fence_as_it_was()
+    public async Task Scope_that_is_not_completed_leaves_the_fence_row_unchanged()
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         using (Begin())
@@ -44,7 +44,7 @@ public abstract class ScopeContract(Driver driver)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_scope_whose_guard_failed_commits_nothing_even_if_the_exception_is_swallowed(bool isKnownToBeLost)
+    public async Task Scope_whose_guard_failed_commits_nothing_even_if_the_exception_is_swallowed(bool isKnownToBeLost)
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         var lease = new TestLease("order:42", 1) { IsLost = isKnownToBeLost };
@@ -62,7 +62,7 @@ public abstract class ScopeContract(Driver driver)
     }
 
     [Fact]
-    public async Task A_connection_that_does_not_join_by_itself_cannot_be_opened_again_in_the_failed_scope()
+    public async Task Connection_without_automatic_enlistment_cannot_be_reopened_in_a_failed_scope()
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var source = driver.Factory.CreateDataSource(
@@ -81,7 +81,7 @@ public abstract class ScopeContract(Driver driver)
     }
 
     [Fact]
-    public async Task A_connection_from_before_the_scope_joins_it()
+    public async Task Guard_enlists_a_connection_that_was_opened_before_the_scope()
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var connection = await database.OpenAsync();
@@ -95,7 +95,7 @@ public abstract class ScopeContract(Driver driver)
     }
 
     [Fact]
-    public async Task Transactions_of_one_lock_run_one_after_the_other()
+    public async Task Guard_in_a_scope_waits_for_another_transaction_of_the_same_lock()
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var writer = await database.BeginAsync();
@@ -105,24 +105,24 @@ public abstract class ScopeContract(Driver driver)
 
         await writer.CommitAsync();
 
-        await guarded.WithPatience();
+        await guarded.WithTestTimeout();
         (await database.FencesAsync()).ShouldHaveSingleItem().ShouldStartWith("order:42 4 ");
     }
 
     [Fact]
-    public async Task Without_a_scope_the_guard_says_what_to_do()
+    public async Task Guard_without_a_scope_throws_with_the_remedy()
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var connection = await database.OpenAsync();
 
-        var refused = await Should.ThrowAsync<InvalidOperationException>(() => database.Fence.GuardAsync(connection, Latest));
+        var exception = await Should.ThrowAsync<InvalidOperationException>(() => database.Fence.GuardAsync(connection, Latest));
 
-        refused.Message.ShouldContain("TransactionScopeAsyncFlowOption.Enabled");
+        exception.Message.ShouldContain("TransactionScopeAsyncFlowOption.Enabled");
         connection.State.ShouldBe(ConnectionState.Open);
     }
 
     [Fact]
-    public async Task A_connection_that_is_not_open_or_has_its_own_transaction_is_refused()
+    public async Task Guard_rejects_a_connection_that_is_closed_or_has_a_local_transaction()
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var writer = await database.BeginAsync();
@@ -139,10 +139,10 @@ public abstract class ScopeContract(Driver driver)
     [InlineData("keep")]
     [InlineData("remove old rows")]
     [InlineData("create the table")]
-    public async Task The_answer_store_neither_commits_nor_breaks_a_scope_around_it(string call)
+    public async Task Response_store_does_not_affect_an_enclosing_scope(string call)
     {
         await using var database = await TestDatabase.CreateAsync(driver);
-        var store = database.Answers;
+        var store = database.ResponseStore;
         using (Begin())
         {
             await using (var connection = await database.OpenAsync())
@@ -164,13 +164,13 @@ public abstract class ScopeContract(Driver driver)
     }
 
     [Fact]
-    public async Task The_answer_store_works_in_a_scope_that_is_complete()
+    public async Task Response_store_works_in_a_completed_scope()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         using var scope = Begin();
         scope.Complete();
 
-        (await database.Answers.FindAsync("key")).ShouldBeNull();
+        (await database.ResponseStore.FindAsync("key")).ShouldBeNull();
     }
 
     private static TransactionScope Begin() =>

@@ -10,7 +10,7 @@ public abstract class SnapshotContract(Driver driver)
     [InlineData("the first row")]
     [InlineData("an earlier holder")]
     [InlineData("the same lease")]
-    public async Task A_snapshot_that_lacks_a_commit_under_the_lock_is_a_serialization_failure(string committed)
+    public async Task Snapshot_that_misses_a_commit_under_the_lock_causes_a_serialization_failure(string committed)
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         TestLease older = new("order:42", 3), newer = committed == "the same lease" ? older : new("order:42", 4);
@@ -23,14 +23,14 @@ public abstract class SnapshotContract(Driver driver)
         var failure = await database.Fence.GuardAsync(writer.Transaction, newer).ShouldThrowAsync<DbException>();
 
         (failure.SqlState, failure.IsTransient).ShouldBe(("40001", true));
-        await writer.GoOnRegardlessAsync(newer);
+        await writer.ContinueAfterFailureAsync(newer);
         (await database.TokensAsync()).ShouldBe([3]);
     }
 
     [Theory]
     [InlineData(IsolationLevel.RepeatableRead, "order:43")]
     [InlineData(IsolationLevel.ReadCommitted, "order:42")]
-    public async Task An_early_read_is_no_failure_if_later_reads_miss_nothing_under_the_lock(IsolationLevel isolation, string other)
+    public async Task Read_before_the_guard_is_allowed_if_later_reads_miss_no_commit_under_the_lock(IsolationLevel isolation, string other)
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var writer = await database.BeginAsync(isolation);

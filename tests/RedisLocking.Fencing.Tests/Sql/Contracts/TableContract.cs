@@ -11,28 +11,28 @@ public abstract class TableContract(Driver driver)
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
     [Fact]
-    public async Task Servers_that_start_at_once_create_the_tables_once_and_a_later_start_keeps_their_rows()
+    public async Task EnsureTableAsync_is_safe_to_call_concurrently_and_preserves_existing_rows()
     {
         await using var database = await TestDatabase.CreateAsync(driver, withTables: false);
-        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(StartAsync))).WithPatience();
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(StartAsync))).WithTestTimeout();
         await database.GuardAsync(Lease);
-        await database.Answers.BeginAsync("key", new(1), new byte[1], Day);
+        await database.ResponseStore.BeginAsync("key", new(1), new byte[1], Day);
 
         await StartAsync();
 
         (await database.FencesAsync()).ShouldBe(["order:42 1 first"]);
-        (await database.Answers.FindAsync("key")).ShouldNotBeNull();
+        (await database.ResponseStore.FindAsync("key")).ShouldNotBeNull();
 
         async Task StartAsync()
         {
             await using var connection = await database.OpenAsync();
             await database.Fence.EnsureTableAsync(connection);
-            await database.Answers.EnsureTableAsync();
+            await database.ResponseStore.EnsureTableAsync();
         }
     }
 
     [Fact]
-    public async Task A_table_may_stand_in_another_schema()
+    public async Task Fence_table_can_be_in_another_schema()
     {
         await using var database = await TestDatabase.CreateAsync(driver, withTables: false);
         await using var connection = await database.OpenAsync();
@@ -48,23 +48,23 @@ public abstract class TableContract(Driver driver)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_table_that_is_missing_or_has_other_columns_is_named_with_the_remedy(bool exists)
+    public async Task Missing_or_invalid_table_is_reported_with_the_remedy(bool exists)
     {
         await using var database = await TestDatabase.CreateAsync(driver, withTables: false);
         if (exists)
             await database.ExecuteAsync("CREATE TABLE lock_fence (other int); CREATE TABLE idempotent_answers (other int)");
 
         var fence = await database.WriteAsync(Lease).ShouldThrowAsync<InvalidOperationException>();
-        var answers = await database.Answers.FindAsync("key").AsTask().ShouldThrowAsync<InvalidOperationException>();
+        var storeFailure = await database.ResponseStore.FindAsync("key").AsTask().ShouldThrowAsync<InvalidOperationException>();
 
         fence.Message.ShouldStartWith("'lock_fence' is not a fence table of this database. Create it with SqlFence.EnsureTableAsync");
         fence.InnerException.ShouldBeAssignableTo<DbException>();
-        answers.Message.ShouldContain("SqlAnswerStore.EnsureTableAsync");
-        await database.Answers.RemoveOldRowsAsync().ShouldThrowAsync<InvalidOperationException>();
+        storeFailure.Message.ShouldContain("SqlAnswerStore.EnsureTableAsync");
+        await database.ResponseStore.RemoveOldRowsAsync().ShouldThrowAsync<InvalidOperationException>();
     }
 
     [Fact]
-    public async Task Every_other_dialect_is_told_the_right_one()
+    public async Task Wrong_dialect_is_reported_with_the_correct_one()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         var dialects = typeof(SqlFenceDialect).GetProperties().Where(property => property.GetMethod!.IsStatic)
@@ -76,7 +76,7 @@ public abstract class TableContract(Driver driver)
             await using var writer = await database.BeginAsync();
             (await new SqlFence(dialect: other).GuardAsync(writer.Transaction, Lease).ShouldThrowAsync<InvalidOperationException>())
                 .Message.ShouldContain(remedy);
-            await writer.GoOnRegardlessAsync(Lease);
+            await writer.ContinueAfterFailureAsync(Lease);
             (await new SqlAnswerStore(database.Source, other).BeginAsync("key", new(1), new byte[1], Day).AsTask()
                 .ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain(remedy);
             (await new SqlAnswerStore(database.Source, other, "others").EnsureTableAsync().ShouldThrowAsync<InvalidOperationException>())
@@ -85,27 +85,27 @@ public abstract class TableContract(Driver driver)
     }
 
     [Fact]
-    public async Task Old_rows_are_removed_in_several_batches_and_the_others_stay()
+    public async Task Cleanup_removes_old_rows_in_batches_and_preserves_the_others()
     {
         const string Numbers = "(SELECT a.token * 50 + b.token AS n FROM writes AS a, writes AS b) AS numbers";
         await using var database = await TestDatabase.CreateAsync(driver);
         await database.ExecuteAsync($"INSERT INTO writes (token) VALUES {string.Join(", ", Enumerable.Range(0, 50).Select(number => $"({number})"))}");
         await database.ExecuteAsync(
             $"INSERT INTO lock_fence SELECT concat('lock:', n), 1, 'x', CASE WHEN n % 10 = 0 THEN {driver.DaysAgo(29)} ELSE {driver.DaysAgo(31)} END FROM {Numbers}");
-        await database.Answers.BeginAsync("lasts", new(1), new byte[1], Day);
-        await database.Answers.BeginAsync("\t ended ", new(1), new byte[1], -Day);
+        await database.ResponseStore.BeginAsync("lasts", new(1), new byte[1], Day);
+        await database.ResponseStore.BeginAsync("\t ended ", new(1), new byte[1], -Day);
         await using var connection = await database.OpenAsync();
 
         (await database.Fence.RemoveOldRowsAsync(connection, 30 * Day)).ShouldBe(2250);
-        (await database.Answers.RemoveOldRowsAsync()).ShouldBe(1);
+        (await database.ResponseStore.RemoveOldRowsAsync()).ShouldBe(1);
 
         (await database.CountAsync("lock_fence")).ShouldBe(250);
-        (await database.Answers.FindAsync("lasts")).ShouldNotBeNull();
+        (await database.ResponseStore.FindAsync("lasts")).ShouldNotBeNull();
         (await database.Fence.RemoveOldRowsAsync(connection, 30 * Day)).ShouldBe(0);
     }
 
     [Fact]
-    public async Task A_guard_makes_the_row_of_its_lock_young_again()
+    public async Task Guard_resets_the_age_of_its_fence_row()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await database.GuardAsync(Lease);

@@ -33,7 +33,7 @@ public abstract class Driver
     public abstract Task<int> CountWaitingAsync(DbConnection connection);
 
     /// <summary>Opens a connection whose statements wait at most one second for a database lock.</summary>
-    public virtual Task<DbConnection> OpenImpatientAsync(string connectionString) => OpenAsync($"{connectionString};Command Timeout=1");
+    public virtual Task<DbConnection> OpenWithShortTimeoutAsync(string connectionString) => OpenAsync($"{connectionString};Command Timeout=1");
 
     /// <summary>Gets a query for the setting that terminates an idle transaction.</summary>
     public virtual string ReadIdleLimit => throw new NotSupportedException();

@@ -33,7 +33,7 @@ internal sealed class MySqlDriver(MySqlServerFixture mySql, DbProviderFactory fa
     }
 
     // Uses the database's limit, because an asynchronous MySql.Data statement hangs when it exceeds its command timeout.
-    public override async Task<DbConnection> OpenImpatientAsync(string connectionString)
+    public override async Task<DbConnection> OpenWithShortTimeoutAsync(string connectionString)
     {
         var connection = await OpenAsync(connectionString);
         await connection.ExecuteAsync("SET innodb_lock_wait_timeout = 1");

@@ -18,7 +18,7 @@ internal sealed class TestDatabase : IAsyncDisposable
         ConnectionString = connectionString;
         Source = driver.Factory.CreateDataSource(connectionString);
         Fence = new SqlFence(dialect: driver.Dialect);
-        Answers = new SqlAnswerStore(Source, driver.Dialect);
+        ResponseStore = new SqlAnswerStore(Source, driver.Dialect);
     }
 
     public string Name { get; }
@@ -29,7 +29,7 @@ internal sealed class TestDatabase : IAsyncDisposable
 
     public SqlFence Fence { get; }
 
-    public SqlAnswerStore Answers { get; }
+    public SqlAnswerStore ResponseStore { get; }
 
     public static async Task<TestDatabase> CreateAsync(Driver driver, bool withTables = true)
     {
@@ -40,7 +40,7 @@ internal sealed class TestDatabase : IAsyncDisposable
         if (withTables)
         {
             await database.Fence.EnsureTableAsync(connection);
-            await connection.ExecuteAsync(database.Answers.CreateTableScript);
+            await connection.ExecuteAsync(database.ResponseStore.CreateTableScript);
         }
 
         return database;
@@ -67,7 +67,7 @@ internal sealed class TestDatabase : IAsyncDisposable
     public async Task GuardAsync(ILockLease lease, SqlFence? fence = null)
     {
         await using var writer = await BeginAsync();
-        await (fence ?? Fence).GuardAsync(writer.Transaction, lease).WithPatience();
+        await (fence ?? Fence).GuardAsync(writer.Transaction, lease).WithTestTimeout();
         await writer.CommitAsync();
     }
 
@@ -75,7 +75,7 @@ internal sealed class TestDatabase : IAsyncDisposable
     public async Task WriteAsync(ILockLease lease)
     {
         await using var writer = await BeginAsync();
-        await Fence.GuardAsync(writer.Transaction, lease).WithPatience();
+        await Fence.GuardAsync(writer.Transaction, lease).WithTestTimeout();
         await writer.WriteAsync(lease);
         await writer.CommitAsync();
     }

@@ -23,7 +23,7 @@ internal sealed class Writer(DbConnection connection, DbTransaction transaction)
     public Task RollbackAsync() => transaction.RollbackAsync();
 
     /// <summary>Continues as if the transaction hadn't failed, and asserts that every write fails. The commit can either fail or commit nothing.</summary>
-    public async Task GoOnRegardlessAsync(ILockLease lease, string? savepoint = null)
+    public async Task ContinueAfterFailureAsync(ILockLease lease, string? savepoint = null)
     {
         if (savepoint is not null)
             (await Record.ExceptionAsync(() => connection.ExecuteAsync(savepoint, transaction: transaction))).ShouldNotBeNull();

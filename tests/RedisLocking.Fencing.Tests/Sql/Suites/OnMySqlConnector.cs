@@ -15,7 +15,7 @@ public static class OnMySqlConnector
     public sealed class TableTests(MySqlServerFixture mySql) : TableContract(MySqlDriver.Connector(mySql));
 
     [Tier.System]
-    public sealed class AnswerTests(MySqlServerFixture mySql) : AnswerContract(MySqlDriver.Connector(mySql));
+    public sealed class ResponseStoreTests(MySqlServerFixture mySql) : SqlResponseStoreContract(MySqlDriver.Connector(mySql));
 
     [Tier.System]
     public sealed class ConcurrencyTests(MySqlServerFixture mySql) : ConcurrencyContract(MySqlDriver.Connector(mySql));

@@ -19,7 +19,7 @@ public static class OnMySqlData
 
     [Trait("Category", "Databases")]
     [Tier.System]
-    public sealed class AnswerTests(MySqlServerFixture mySql) : AnswerContract(MySqlDriver.Data(mySql));
+    public sealed class ResponseStoreTests(MySqlServerFixture mySql) : SqlResponseStoreContract(MySqlDriver.Data(mySql));
 
     [Trait("Category", "Databases")]
     [Tier.System]

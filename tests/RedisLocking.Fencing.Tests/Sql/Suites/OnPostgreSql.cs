@@ -15,7 +15,7 @@ public static class OnPostgreSql
     public sealed class TableTests(PostgresServerFixture postgres) : TableContract(new NpgsqlDriver(postgres));
 
     [Tier.System]
-    public sealed class AnswerTests(PostgresServerFixture postgres) : AnswerContract(new NpgsqlDriver(postgres));
+    public sealed class ResponseStoreTests(PostgresServerFixture postgres) : SqlResponseStoreContract(new NpgsqlDriver(postgres));
 
     [Tier.System]
     public sealed class ConcurrencyTests(PostgresServerFixture postgres) : ConcurrencyContract(new NpgsqlDriver(postgres));

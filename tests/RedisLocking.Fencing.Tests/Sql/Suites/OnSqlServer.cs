@@ -17,7 +17,7 @@ public static class OnSqlServer
 
     [Trait("Category", "Databases")]
     [Tier.System]
-    public sealed class AnswerTests() : AnswerContract(new SqlClientDriver());
+    public sealed class ResponseStoreTests() : SqlResponseStoreContract(new SqlClientDriver());
 
     [Trait("Category", "Databases")]
     [Tier.System]

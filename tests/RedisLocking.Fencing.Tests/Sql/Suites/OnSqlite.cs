@@ -13,5 +13,5 @@ public static class OnSqlite
     public sealed class TableTests() : TableContract(new SqliteDriver());
 
     [Tier.Unit]
-    public sealed class AnswerTests() : AnswerContract(new SqliteDriver());
+    public sealed class ResponseStoreTests() : SqlResponseStoreContract(new SqliteDriver());
 }

@@ -32,10 +32,10 @@ public sealed class PostgresServerTests
     private static async Task<char> RequestTlsAsync(int port)
     {
         using var client = new TcpClient();
-        await client.ConnectAsync(IPAddress.Loopback, port).WithPatience();
+        await client.ConnectAsync(IPAddress.Loopback, port).WithTestTimeout();
         await client.GetStream().WriteAsync(new byte[] { 0, 0, 0, 8, 4, 210, 22, 47 });
         var response = new byte[1];
-        await client.GetStream().ReadExactlyAsync(response).AsTask().WithPatience();
+        await client.GetStream().ReadExactlyAsync(response).AsTask().WithTestTimeout();
         return (char)response[0];
     }
 }

@@ -28,7 +28,7 @@ public sealed class VendorRedisTests
         await using var redis = await vendor.ConnectAsync();
 
         (await redis.SendAsync("CLUSTER", "SLOTS")).Items.ShouldHaveSingleItem().Items[2].Items[1].Number.ShouldBe(vendor.Port);
-        (await redis.SendAsync("CLUSTER", "KEYSLOT", "x{a}{b}")).Number.ShouldBe(CommandKeys.SlotOf("x{a}{b}"));
+        (await redis.SendAsync("CLUSTER", "KEYSLOT", "x{a}{b}")).Number.ShouldBe(CommandKeys.GetSlot("x{a}{b}"));
         (await ErrorAsync(redis, "EVAL", "return 1", "0")).ShouldContain("without any input keys");
         (await ErrorAsync(redis, "EVAL", "return redis.call('TIME')", "1", "a")).ShouldContain("not allowed from script");
         (await ErrorAsync(redis, "EVAL", "return redis.call('GET', 'b')", "1", "a")).ShouldContain("non local key");

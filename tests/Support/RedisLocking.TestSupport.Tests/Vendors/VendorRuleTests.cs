@@ -10,7 +10,7 @@ public sealed class VendorRuleTests
     [Fact]
     public async Task Rejected_command_is_unknown_inside_and_outside_scripts_and_aborts_a_transaction()
     {
-        await using var vendor = await VendorRedis.StartAsync(VendorRule.Refuse("APPEND", "CLIENT ID"));
+        await using var vendor = await VendorRedis.StartAsync(VendorRule.Reject("APPEND", "CLIENT ID"));
         await using var redis = await vendor.ConnectAsync();
 
         (await ErrorAsync(redis, "append", "a", "b")).ShouldBe("ERR unknown command 'APPEND'");
@@ -26,7 +26,7 @@ public sealed class VendorRuleTests
     [Fact]
     public async Task Command_rejected_in_scripts_raises_an_error_from_call_and_returns_it_from_pcall()
     {
-        await using var vendor = await VendorRedis.StartAsync(VendorRule.RefuseInScripts("TIME"));
+        await using var vendor = await VendorRedis.StartAsync(VendorRule.RejectInScripts("TIME"));
         await using var redis = await vendor.ConnectAsync();
 
         (await ErrorAsync(redis, "EVAL", "redis.call('time') return 1", "0")).ShouldContain("not allowed from script");
@@ -45,7 +45,7 @@ public sealed class VendorRuleTests
 #pragma warning disable CA5350 // Redis identifies cached scripts by their SHA-1.
         var hash = Convert.ToHexStringLower(SHA1.HashData(Encoding.UTF8.GetBytes(script)));
 #pragma warning restore CA5350
-        await using var vendor = await VendorRedis.StartAsync(VendorRule.RefuseInScripts("TIME"));
+        await using var vendor = await VendorRedis.StartAsync(VendorRule.RejectInScripts("TIME"));
         await using var redis = await vendor.ConnectAsync();
         await redis.SendAsync("SET", "text", "é");
 
@@ -80,7 +80,7 @@ public sealed class VendorRuleTests
     [Fact]
     public async Task Script_sees_one_shard_while_a_plain_SCAN_sees_all_shards()
     {
-        var sameSlot = Enumerable.Range(0, int.MaxValue).Select(number => $"key:{number}").First(key => CommandKeys.SlotOf(key) == CommandKeys.SlotOf("a"));
+        var sameSlot = Enumerable.Range(0, int.MaxValue).Select(number => $"key:{number}").First(key => CommandKeys.GetSlot(key) == CommandKeys.GetSlot("a"));
         await using var vendor = await VendorRedis.StartAsync(VendorRule.OtherSlotsAreMissingInScripts);
         await using var redis = await vendor.ConnectAsync();
         await redis.SendAsync("MSET", "a", "1", "x{a}", "2", sameSlot, "3", "b", "4");

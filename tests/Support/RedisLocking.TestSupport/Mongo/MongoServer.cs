@@ -23,10 +23,10 @@ internal sealed class MongoServer : IAsyncDisposable
     public static Task<MongoServer> StartStandaloneAsync() => StartAsync(static server => server.ListenAsync([]));
 
     /// <summary>Starts a single-member replica set and waits until the member is the primary.</summary>
-    /// <param name="checksUsers">Whether clients must authenticate. The first user can be created without authentication.</param>
-    public static Task<MongoServer> StartReplicaSetAsync(bool checksUsers = false) => StartAsync(async server =>
+    /// <param name="requiresAuthentication">Whether clients must authenticate. The first user can be created without authentication.</param>
+    public static Task<MongoServer> StartReplicaSetAsync(bool requiresAuthentication = false) => StartAsync(async server =>
     {
-        await server.ListenAsync(["--replSet", "tests", .. checksUsers ? ["--keyFile", server.WriteKeyFile()] : Array.Empty<string>()]);
+        await server.ListenAsync(["--replSet", "tests", .. requiresAuthentication ? ["--keyFile", server.WriteKeyFile()] : Array.Empty<string>()]);
         await server.InitiateAsync();
     });
 
@@ -71,7 +71,7 @@ internal sealed class MongoServer : IAsyncDisposable
                 .. options,
             ]);
         await Eventually.BecomesTrueAsync(
-            () => process.HasExited || process.Log.Contains("Waiting for connections", StringComparison.Ordinal), "MongoDB listens", Patience.ForWork);
+            () => process.HasExited || process.Log.Contains("Waiting for connections", StringComparison.Ordinal), "MongoDB listens", TestTimeouts.LongOperation);
         if (process.HasExited)
             throw new InvalidOperationException($"MongoDB exited during startup. Log:{Environment.NewLine}{process.Log}");
     }
@@ -83,7 +83,7 @@ internal sealed class MongoServer : IAsyncDisposable
         await admin.RunCommandAsync<BsonDocument>(
             $$"""{ replSetInitiate: { _id: "tests", writeConcernMajorityJournalDefault: false, members: [{ _id: 0, host: "127.0.0.1:{{Port}}" }] } }""");
         await Eventually.BecomesTrueAsync(
-            async () => (await admin.RunCommandAsync<BsonDocument>("{ hello: 1 }"))["isWritablePrimary"].AsBoolean, "MongoDB is a primary", Patience.ForWork);
+            async () => (await admin.RunCommandAsync<BsonDocument>("{ hello: 1 }"))["isWritablePrimary"].AsBoolean, "MongoDB is a primary", TestTimeouts.LongOperation);
     }
 
     private string WriteKeyFile()

@@ -76,8 +76,8 @@ public sealed class MySqlServer : IAsyncDisposable
 
     private async Task RunAsync(string option, Func<string, bool, bool> isDone)
     {
-        _process = ServerProcess.Start(_directory, [_program, .. Settings(), option]);
-        var deadline = DateTime.UtcNow + Patience.ForWork;
+        _process = ServerProcess.Start(_directory, [_program, .. GetSettings(), option]);
+        var deadline = DateTime.UtcNow + TestTimeouts.LongOperation;
         while (true)
         {
             var hasExited = _process.HasExited;
@@ -99,7 +99,7 @@ public sealed class MySqlServer : IAsyncDisposable
     }
 
     // The data is discarded after the test run, so disk synchronization is disabled.
-    private IEnumerable<string> Settings() =>
+    private IEnumerable<string> GetSettings() =>
     [
         "--no-defaults", $"--user={Environment.UserName}", $"--datadir={_directory}/data", $"--tmpdir={_directory}", $"--socket={_directory}/socket",
         "--bind-address=127.0.0.1", "--max-connections=500", "--character-set-server=utf8mb4",

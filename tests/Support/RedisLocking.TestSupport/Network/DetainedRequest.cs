@@ -25,7 +25,7 @@ public sealed class DetainedRequest
 
     internal void SetCaught() => _caught.TrySetResult();
 
-    internal void GiveUp()
+    internal void Cancel()
     {
         _caught.TrySetCanceled();
         _delivery.TrySetCanceled();

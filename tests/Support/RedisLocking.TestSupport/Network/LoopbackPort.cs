@@ -12,13 +12,13 @@ internal static class LoopbackPort
     // The blocks are below the ephemeral port range, which starts at 32768 on Linux. Otherwise, a client that reconnects to a stopped server could be
     // assigned that server's port and connect to itself. A cluster node also listens on its port plus 10,000, which must be below the ephemeral range
     // and outside all blocks.
-    private const int First = 12_000, Blocks = 10, BlockSize = 1_000;
+    private const int FirstPort = 12_000, BlockCount = 10, BlockSize = 1_000;
 
     private static readonly Lock Gate = new();
-    private static readonly int Block = Random.Shared.Next(Blocks);
+    private static readonly int Block = Random.Shared.Next(BlockCount);
 
     // The socket that reserves the block until the process exits, or null if there are more processes than blocks.
-    private static readonly Socket? Claim = TryClaim(ref Block);
+    private static readonly Socket? Reservation = TryReserveBlock(ref Block);
     private static int _next;
 
     public static int Pick()
@@ -27,23 +27,23 @@ internal static class LoopbackPort
         {
             for (var attempt = 0; attempt < BlockSize; attempt++)
             {
-                var port = First + (Block * BlockSize) + (_next++ % BlockSize);
+                var port = FirstPort + (Block * BlockSize) + (_next++ % BlockSize);
                 if (IsFree(port))
                     return port;
             }
         }
 
-        var usage = Claim is null ? "shared with other processes" : "reserved for this process";
-        throw new InvalidOperationException($"All {BlockSize} loopback ports starting at {First + (Block * BlockSize)} are in use. The block is {usage}.");
+        var usage = Reservation is null ? "shared with other processes" : "reserved for this process";
+        throw new InvalidOperationException($"All {BlockSize} loopback ports starting at {FirstPort + (Block * BlockSize)} are in use. The block is {usage}.");
     }
 
     // A process reserves a block by binding its first port for UDP, which the tests don't otherwise use.
-    private static Socket? TryClaim(ref int block)
+    private static Socket? TryReserveBlock(ref int block)
     {
-        for (var attempt = 0; attempt < Blocks; attempt++, block = (block + 1) % Blocks)
+        for (var attempt = 0; attempt < BlockCount; attempt++, block = (block + 1) % BlockCount)
         {
-            if (TryBind(First + (block * BlockSize), SocketType.Dgram, ProtocolType.Udp) is { } claim)
-                return claim;
+            if (TryBind(FirstPort + (block * BlockSize), SocketType.Dgram, ProtocolType.Udp) is { } reservation)
+                return reservation;
         }
 
         return null;
@@ -64,7 +64,7 @@ internal static class LoopbackPort
             socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
             return socket;
         }
-        catch (SocketException taken) when (taken.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied)
+        catch (SocketException exception) when (exception.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied)
         {
             socket.Dispose();
             return null;

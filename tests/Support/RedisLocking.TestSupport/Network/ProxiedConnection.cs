@@ -9,7 +9,7 @@ namespace RedisLocking.TestSupport;
 /// </summary>
 internal sealed class ProxiedConnection : IDisposable
 {
-    private static readonly TimeSpan ShortestTimer = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan MinTimerDelay = TimeSpan.FromMilliseconds(5);
 
     private readonly TcpProxy _proxy;
     private readonly Socket _client;
@@ -26,7 +26,7 @@ internal sealed class ProxiedConnection : IDisposable
         _proxy = proxy;
         _client = client;
         _server = server;
-        _rewriter = proxy.NewRewriter();
+        _rewriter = proxy.CreateRewriter();
         client.NoDelay = server.NoDelay = true;
     }
 
@@ -139,7 +139,7 @@ internal sealed class ProxiedConnection : IDisposable
 
             requests.Add(request);
             _proxy.CountRequest(request);
-            if (_proxy.Trap is { } trap && trap.SpringsOn(request))
+            if (_proxy.Trap is { } trap && trap.TryTrigger(request))
             {
                 _cutBy = trap;
                 break;
@@ -177,13 +177,13 @@ internal sealed class ProxiedConnection : IDisposable
     // Spin for short delays. Timers have a resolution of one millisecond, which could double the simulated latency.
     private async ValueTask DelayAsync(TimeSpan delay)
     {
-        if (delay >= ShortestTimer)
+        if (delay >= MinTimerDelay)
         {
             await Task.Delay(delay, _dropped.Token);
             return;
         }
 
-        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < delay;)
+        for (var started = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(started) < delay;)
             Thread.Yield();
     }
 

@@ -14,7 +14,7 @@ internal sealed class ReplyFramer
         var text = _incomplete + Encoding.Latin1.GetString(bytes);
         var replies = new List<string>();
         var start = 0;
-        while (EndOf(text, start) is { } end)
+        while (FindEnd(text, start) is { } end)
         {
             replies.Add(text[start..end]);
             start = end;
@@ -24,9 +24,9 @@ internal sealed class ReplyFramer
         return replies;
     }
 
-    private static int? EndOf(string text, int position)
+    private static int? FindEnd(string text, int position)
     {
-        for (var left = 1; left > 0; left--)
+        for (var remaining = 1; remaining > 0; remaining--)
         {
             var next = text.IndexOf('\n', position) + 1;
             if (next == 0)
@@ -39,7 +39,7 @@ internal sealed class ReplyFramer
                 if (kind is '$' or '=' or '!')
                     next += length + 2;
                 else
-                    left += kind == '%' ? 2 * length : length;
+                    remaining += kind == '%' ? 2 * length : length;
             }
 
             if (next > text.Length)

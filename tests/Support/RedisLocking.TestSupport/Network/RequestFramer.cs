@@ -13,13 +13,13 @@ internal sealed class RequestFramer
     private int _lineStart;
     private int _argumentsLeft;
     private int _payloadLeft;
-    private bool _isLost;
+    private bool _isMalformed;
 
     /// <summary>Consumes bytes until a request is complete or the input is exhausted.</summary>
     /// <returns>The number of bytes consumed, and the request if it's complete.</returns>
     public (int Taken, byte[]? Request) Take(ReadOnlySpan<byte> bytes)
     {
-        for (var index = 0; index < bytes.Length && !_isLost; index++)
+        for (var index = 0; index < bytes.Length && !_isMalformed; index++)
         {
             _request.Add(bytes[index]);
             if (Completes(bytes[index]))
@@ -57,7 +57,7 @@ internal sealed class RequestFramer
         var line = Encoding.ASCII.GetString([.. _request[(_lineStart + 1)..]]).TrimEnd();
         if (!int.TryParse(line, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
         {
-            _isLost = true;
+            _isMalformed = true;
             return false;
         }
 

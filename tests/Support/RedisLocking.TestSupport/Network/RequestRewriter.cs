@@ -5,7 +5,7 @@ namespace RedisLocking.TestSupport;
 /// <param name="to">The replacement.</param>
 public sealed class RequestRewriter(string from, string to) : IConnectionRewriter
 {
-    private readonly ChangedScripts _scripts = new(script => script.Replace(from, to, StringComparison.Ordinal));
+    private readonly RewrittenScripts _scripts = new(script => script.Replace(from, to, StringComparison.Ordinal));
 
     /// <summary>Gets a value indicating whether a script was changed, which confirms that the bug was injected.</summary>
     public bool HasRewritten => !_scripts.IsEmpty;

@@ -4,7 +4,7 @@ namespace RedisLocking.TestSupport;
 internal sealed class RequestTrap(byte[] bytes, DetainedRequest? detained = null)
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _sprung;
+    private int _triggered;
 
     /// <summary>Gets a task that completes when the trapped request has run and its connection is closed.</summary>
     public Task Done => _done.Task;
@@ -12,14 +12,14 @@ internal sealed class RequestTrap(byte[] bytes, DetainedRequest? detained = null
     /// <summary>Gets the object that controls when the request is delivered, or null if it's delivered immediately.</summary>
     public DetainedRequest? Detained => detained;
 
-    public bool SpringsOn(ReadOnlySpan<byte> request) =>
-        request.IndexOf(bytes) >= 0 && Interlocked.Exchange(ref _sprung, 1) == 0;
+    public bool TryTrigger(ReadOnlySpan<byte> request) =>
+        request.IndexOf(bytes) >= 0 && Interlocked.Exchange(ref _triggered, 1) == 0;
 
     public void SetDone() => _done.TrySetResult();
 
-    public void GiveUp()
+    public void Cancel()
     {
         _done.TrySetCanceled();
-        detained?.GiveUp();
+        detained?.Cancel();
     }
 }

@@ -76,7 +76,7 @@ public sealed class TcpProxy : IAsyncDisposable
     /// <summary>Gets the total number of accepted connections.</summary>
     public long Accepted => Interlocked.Read(ref _accepted);
 
-    internal Func<IConnectionRewriter?> NewRewriter { get; private init; } = () => null;
+    internal Func<IConnectionRewriter?> CreateRewriter { get; private init; } = () => null;
 
     internal TrafficGate Replies { get; } = new();
 
@@ -93,19 +93,19 @@ public sealed class TcpProxy : IAsyncDisposable
     public static TcpProxy StartObserved(int serverPort, Func<string, Task> beforeRequest) => Start(serverPort, () => new RequestObserver(beforeRequest));
 
     /// <summary>Starts a proxy that simulates the native compare-and-delete command of a newer server.</summary>
-    public static TcpProxy Start(int serverPort, ImitatedDelete imitation) => Start(serverPort, () => imitation);
+    public static TcpProxy Start(int serverPort, SimulatedNativeDelete simulation) => Start(serverPort, () => simulation);
 
-    internal static TcpProxy Start(int serverPort, Func<IConnectionRewriter?> newRewriter)
+    internal static TcpProxy Start(int serverPort, Func<IConnectionRewriter?> createRewriter)
     {
         while (true)
         {
-            var proxy = new TcpProxy(serverPort, LoopbackPort.Pick()) { NewRewriter = newRewriter };
+            var proxy = new TcpProxy(serverPort, LoopbackPort.Pick()) { CreateRewriter = createRewriter };
             try
             {
                 proxy.AcceptConnections();
                 return proxy;
             }
-            catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
+            catch (SocketException exception) when (exception.SocketErrorCode == SocketError.AddressAlreadyInUse)
             {
                 // Another process bound the port after it was selected. Try the next port.
             }
@@ -222,7 +222,7 @@ public sealed class TcpProxy : IAsyncDisposable
     {
         await RefuseConnectionsAsync();
         DropConnections();
-        Trap?.GiveUp();
+        Trap?.Cancel();
         Task[] running;
         lock (_gate)
             running = [.. _connections.Values];

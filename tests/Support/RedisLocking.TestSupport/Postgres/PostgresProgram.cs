@@ -9,7 +9,7 @@ internal static class PostgresProgram
     // PostgreSQL doesn't run as root. The Debian package creates this user.
     private const string User = "postgres";
 
-    public static string Find(string name) => Folders().Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists)
+    public static string Find(string name) => GetSearchFolders().Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists)
         ?? throw new InvalidOperationException(
             $"These tests run against a real PostgreSQL, and the program {name} was not found on this machine. Install it: " +
             "'apt-get install postgresql' on Debian and Ubuntu, 'brew install postgresql' on macOS; or run 'tests/run.sh install'.");
@@ -19,7 +19,7 @@ internal static class PostgresProgram
         Environment.IsPrivilegedProcess ? ["setpriv", $"--reuid={User}", $"--regid={User}", "--init-groups", .. command] : [.. command];
 
     /// <summary>Runs a program and waits for it to exit.</summary>
-    public static async Task RunAsync(string directory, IReadOnlyList<string> command, TimeSpan patience)
+    public static async Task RunAsync(string directory, IReadOnlyList<string> command, TimeSpan timeout)
     {
         var start = new ProcessStartInfo(command[0], command.Skip(1))
         {
@@ -30,24 +30,24 @@ internal static class PostgresProgram
         using var process = Process.Start(start)!;
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = process.StandardError.ReadToEndAsync();
-        await process.WaitForExitAsync().WaitAsync(patience);
+        await process.WaitForExitAsync().WaitAsync(timeout);
         if (process.ExitCode != 0)
             throw new InvalidOperationException(
                 $"'{string.Join(' ', command)}' exited with code {process.ExitCode}:{Environment.NewLine}{await output}{await errors}");
     }
 
     /// <summary>Makes the user that runs the programs the owner of a directory.</summary>
-    public static Task OwnAsync(string directory, TimeSpan patience) =>
-        Environment.IsPrivilegedProcess ? RunAsync(directory, ["chown", $"{User}:{User}", directory], patience) : Task.CompletedTask;
+    public static Task SetOwnerAsync(string directory, TimeSpan timeout) =>
+        Environment.IsPrivilegedProcess ? RunAsync(directory, ["chown", $"{User}:{User}", directory], timeout) : Task.CompletedTask;
 
     // Debian installs each server version outside PATH. The newest version is preferred.
-    private static IEnumerable<string> Folders()
+    private static IEnumerable<string> GetSearchFolders()
     {
         var path = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
-        return [.. path, .. Versions("/usr/lib/postgresql"), "/usr/local/bin", "/opt/homebrew/opt/postgresql/bin"];
+        return [.. path, .. GetVersionFolders("/usr/lib/postgresql"), "/usr/local/bin", "/opt/homebrew/opt/postgresql/bin"];
     }
 
-    private static IEnumerable<string> Versions(string parent) =>
+    private static IEnumerable<string> GetVersionFolders(string parent) =>
         Directory.Exists(parent)
             ? Directory.GetDirectories(parent)
                 .OrderByDescending(folder => int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out var version) ? version : 0)

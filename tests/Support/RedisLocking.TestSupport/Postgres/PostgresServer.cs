@@ -32,12 +32,12 @@ public sealed class PostgresServer : IAsyncDisposable
         var server = new PostgresServer();
         try
         {
-            await PostgresProgram.OwnAsync(server._directory, Patience.ForWork);
+            await PostgresProgram.SetOwnerAsync(server._directory, TestTimeouts.LongOperation);
             await PostgresProgram.RunAsync(
                 server._directory,
                 PostgresProgram.Command(
                     server._initdb, "--pgdata", "data", "--username", "postgres", "--auth", "trust", "--encoding", "UTF8", "--locale", "C", "--no-sync"),
-                Patience.ForWork);
+                TestTimeouts.LongOperation);
             for (var attempt = 1; attempt <= 10; attempt++)
             {
                 server.Port = LoopbackPort.Pick();
@@ -64,8 +64,8 @@ public sealed class PostgresServer : IAsyncDisposable
 
     private async Task<bool> TryStartAsync()
     {
-        _process = ServerProcess.Start(_directory, PostgresProgram.Command([_program, "-D", "data", .. Settings()]));
-        var deadline = DateTime.UtcNow + Patience.ForWork;
+        _process = ServerProcess.Start(_directory, PostgresProgram.Command([_program, "-D", "data", .. GetSettings()]));
+        var deadline = DateTime.UtcNow + TestTimeouts.LongOperation;
         while (!_process.Log.Contains(Ready, StringComparison.Ordinal))
         {
             if (_process.HasExited)
@@ -78,7 +78,7 @@ public sealed class PostgresServer : IAsyncDisposable
 
             if (DateTime.UtcNow > deadline)
                 throw new TimeoutException(
-                    $"PostgreSQL on port {Port} was not ready after {Patience.ForWork.TotalSeconds} s; its log:{Environment.NewLine}{_process.Log}");
+                    $"PostgreSQL on port {Port} was not ready after {TestTimeouts.LongOperation.TotalSeconds} s; its log:{Environment.NewLine}{_process.Log}");
             await Task.Delay(20);
         }
 
@@ -96,7 +96,7 @@ public sealed class PostgresServer : IAsyncDisposable
     }
 
     // The data is discarded after the test run, so disk synchronization is disabled.
-    private IEnumerable<string> Settings()
+    private IEnumerable<string> GetSettings()
     {
         string[] settings =
         [

@@ -11,8 +11,8 @@ public static partial class ProcessSignals
     {
         Send(processId, OperatingSystem.IsMacOS() ? 17 : 19);
         // The signal is delivered asynchronously, so the process can still be running when kill returns.
-        if (OperatingSystem.IsLinux() && !SpinWait.SpinUntil(() => IsStopped(processId), Patience.ForWork))
-            throw new TimeoutException($"Process {processId} was sent SIGSTOP and still runs after {Patience.ForWork.TotalSeconds} s.");
+        if (OperatingSystem.IsLinux() && !SpinWait.SpinUntil(() => IsStopped(processId), TestTimeouts.LongOperation))
+            throw new TimeoutException($"Process {processId} was sent SIGSTOP and still runs after {TestTimeouts.LongOperation.TotalSeconds} s.");
     }
 
     /// <summary>Resumes the process by sending SIGCONT.</summary>

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace RedisLocking.TestSupport;
 
 /// <summary>Runs a server as a child process that can't outlive this process.</summary>
-internal sealed class ServerProcess : IServerRun
+internal sealed class ServerProcess : IRunningServer
 {
     // The server replaces the shell, so the child's PID is the server's PID. A watchdog reads a pipe that only this process holds open. A line
     // indicates a normal shutdown, and end of file indicates that this process died. (The parent-death signal isn't suitable, because it's tied to
@@ -30,7 +30,7 @@ internal sealed class ServerProcess : IServerRun
     /// <summary>Runs a command in a directory and writes its log there. The command must be the server process itself, not its parent.</summary>
     public static ServerProcess Start(string directory, params IEnumerable<string> command)
     {
-        RunningTest.Needs(TestTier.System, "starts a program");
+        RunningTest.RequireTier(TestTier.System, "starts a program");
         return StartRedis(directory, command);
     }
 
@@ -48,7 +48,7 @@ internal sealed class ServerProcess : IServerRun
     public Task KillAsync()
     {
         _process.Kill();
-        return UntilExitedAsync();
+        return WaitForExitAsync();
     }
 
     /// <summary>Stops the server and its child processes by sending SIGQUIT.</summary>
@@ -56,12 +56,12 @@ internal sealed class ServerProcess : IServerRun
     {
         if (!HasExited)
             ProcessSignals.Quit(Id);
-        return UntilExitedAsync();
+        return WaitForExitAsync();
     }
 
-    public void Pause() => ProcessSignals.Pause(Running());
+    public void Pause() => ProcessSignals.Pause(GetRunningProcessId());
 
-    public void Resume() => ProcessSignals.Resume(Running());
+    public void Resume() => ProcessSignals.Resume(GetRunningProcessId());
 
     public async ValueTask DisposeAsync()
     {
@@ -69,9 +69,9 @@ internal sealed class ServerProcess : IServerRun
         _process.Dispose();
     }
 
-    private async Task UntilExitedAsync()
+    private async Task WaitForExitAsync()
     {
-        await _process.WaitForExitAsync().WaitAsync(Patience.ForWork);
+        await _process.WaitForExitAsync().WaitAsync(TestTimeouts.LongOperation);
         try
         {
             await _process.StandardInput.WriteLineAsync();
@@ -82,7 +82,7 @@ internal sealed class ServerProcess : IServerRun
         }
     }
 
-    private int Running()
+    private int GetRunningProcessId()
     {
         ObjectDisposedException.ThrowIf(HasExited, this);
         return Id;

@@ -25,5 +25,5 @@ public abstract class SharedServerFixture<TServer>(Func<Task<TServer>> start) : 
     }
 
     /// <summary>Throws if the current test isn't allowed to use the server. Called on every access, because only the first test starts the server.</summary>
-    protected virtual void CheckRunningTest() => RunningTest.Needs(TestTier.System, "uses a database server");
+    protected virtual void CheckRunningTest() => RunningTest.RequireTier(TestTier.System, "uses a database server");
 }

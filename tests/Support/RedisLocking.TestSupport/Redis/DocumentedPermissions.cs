@@ -11,7 +11,7 @@ public static partial class DocumentedPermissions
     private static readonly string Page = RepositoryRoot.Read("docs/redis.md");
 
     /// <summary>Gets the rules of the documented <c>ACL SETUSER</c> command, which covers all lock types.</summary>
-    public static IReadOnlyList<string> Line { get; } = PastedLine().Match(Page).Groups["rules"].Value.Split(' ');
+    public static IReadOnlyList<string> Line { get; } = SetUserCommand().Match(Page).Groups["rules"].Value.Split(' ');
 
     /// <summary>Returns the rules in the row whose first cell starts with the feature name.</summary>
     public static IReadOnlyList<string> Row(string feature)
@@ -27,7 +27,7 @@ public static partial class DocumentedPermissions
     public static IReadOnlyList<string> For(string feature) => feature == Mutexes ? Row(Mutexes) : [.. Row(Mutexes), .. Row(feature)];
 
     [GeneratedRegex("ACL SETUSER locks on >password (?<rules>.+)", RegexOptions.ExplicitCapture)]
-    private static partial Regex PastedLine();
+    private static partial Regex SetUserCommand();
 
     [GeneratedRegex(@"^\| (?<feature>[^|]+) \| [^`|]*`(?<rules>[^`]+)`", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
     private static partial Regex Rows();

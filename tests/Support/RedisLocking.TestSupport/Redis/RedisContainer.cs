@@ -8,7 +8,7 @@ using Testcontainers.Redis;
 namespace RedisLocking.TestSupport;
 
 /// <summary>Represents a server that runs in a container.</summary>
-internal sealed partial class RedisContainer : IServerRun
+internal sealed partial class RedisContainer : IRunningServer
 {
     private readonly IContainer _container;
     private readonly Task<long> _exit;
@@ -36,7 +36,7 @@ internal sealed partial class RedisContainer : IServerRun
     /// <summary>Starts a server and maps its port to the same loopback port on the host. This works with any Docker installation.</summary>
     public static Task<RedisContainer> StartAsync(string image, int port, string? directory, IEnumerable<string> arguments) => StartAsync(
         // If a setting is repeated, the server uses the last value. However, it changes to every specified directory, so the host path must be replaced.
-        Server(image, [.. arguments.Select(argument => argument == directory ? "/data" : argument), "--bind", "0.0.0.0", "--protected-mode", "no"])
+        CreateBuilder(image, [.. arguments.Select(argument => argument == directory ? "/data" : argument), "--bind", "0.0.0.0", "--protected-mode", "no"])
             .WithPortBinding(port, port)
             .WithCreateParameterModifier(parameters =>
             {
@@ -49,7 +49,7 @@ internal sealed partial class RedisContainer : IServerRun
     /// addresses as without containers, and files survive a restart.
     /// </summary>
     public static Task<RedisContainer> StartOnHostNetworkAsync(string image, string directory, IEnumerable<string> arguments) => StartAsync(
-        Server(image, [.. arguments])
+        CreateBuilder(image, [.. arguments])
             .WithBindMount(directory, directory)
             .WithCreateParameterModifier(parameters =>
             {
@@ -67,7 +67,7 @@ internal sealed partial class RedisContainer : IServerRun
 
     // Valkey images also contain redis-server. Bypassing the image's entry point preserves the configured user. RedisServer waits for the first
     // reply, because it has the port and the password.
-    private static RedisBuilder Server(string image, string[] arguments) => new RedisBuilder(image)
+    private static RedisBuilder CreateBuilder(string image, string[] arguments) => new RedisBuilder(image)
         .WithLogger(NullLogger.Instance).WithEntrypoint("redis-server").WithCommand(arguments).WithWaitStrategy(Wait.ForUnixContainer());
 
     private static async Task<RedisContainer> StartAsync(RedisBuilder builder)

@@ -8,7 +8,7 @@ public sealed class RedisServer : IAsyncDisposable
 {
     private readonly RedisServerOptions _options;
     private readonly string _directory = Directory.CreateTempSubdirectory("redis-locking-").FullName;
-    private IServerRun? _process;
+    private IRunningServer? _process;
     private string[] _restartArguments = [];
 
     private RedisServer(RedisServerOptions options) => _options = options;
@@ -28,7 +28,7 @@ public sealed class RedisServer : IAsyncDisposable
     /// <summary>Gets a value indicating whether the server has started and hasn't exited.</summary>
     public bool IsRunning => _process is { HasExited: false };
 
-    private IServerRun Running => _process ?? throw new InvalidOperationException($"The redis-server on port {Port} is not running because it was killed.");
+    private IRunningServer Running => _process ?? throw new InvalidOperationException($"The redis-server on port {Port} is not running because it was killed.");
 
     /// <summary>Starts a server and waits until it responds.</summary>
     /// <exception cref="InvalidOperationException">The server isn't installed or failed to start.</exception>
@@ -68,14 +68,14 @@ public sealed class RedisServer : IAsyncDisposable
     /// <summary>Simulates a crash by sending SIGKILL.</summary>
     public Task KillAsync()
     {
-        RunningTest.Needs(TestTier.System, "kills a server");
-        return EndAsync();
+        RunningTest.RequireTier(TestTier.System, "kills a server");
+        return StopAsync();
     }
 
     /// <summary>Pauses the server by sending SIGSTOP. Connections remain open, but receive no replies.</summary>
     public void Pause()
     {
-        RunningTest.Needs(TestTier.System, "pauses a server");
+        RunningTest.RequireTier(TestTier.System, "pauses a server");
         Running.Pause();
     }
 
@@ -83,7 +83,7 @@ public sealed class RedisServer : IAsyncDisposable
     public void Resume() => Running.Resume();
 
     /// <summary>Opens a raw RESP connection, and authenticates if the server has a password.</summary>
-    public Task<RespConnection> ConnectAsync() => RespConnection.OpenAsync(Port, _options.Password, Patience.ForWork);
+    public Task<RespConnection> ConnectAsync() => RespConnection.OpenAsync(Port, _options.Password, TestTimeouts.LongOperation);
 
     /// <summary>Runs one command on a new connection, like redis-cli.</summary>
     /// <exception cref="RedisErrorException">The server returned an error.</exception>
@@ -96,12 +96,12 @@ public sealed class RedisServer : IAsyncDisposable
     /// <summary>Stops the server and deletes its data.</summary>
     public async ValueTask DisposeAsync()
     {
-        await EndAsync();
+        await StopAsync();
         if (Directory.Exists(_directory))
             Directory.Delete(_directory, recursive: true);
     }
 
-    private async Task EndAsync()
+    private async Task StopAsync()
     {
         if (_process is { } process)
         {
@@ -112,15 +112,15 @@ public sealed class RedisServer : IAsyncDisposable
 
     private async Task<bool> TryStartAsync()
     {
-        _process = await RedisSource.StartAsync(Port, _directory, [.. Arguments()]);
-        var deadline = DateTime.UtcNow + Patience.ForWork;
-        while (!await AnswersAsync())
+        _process = await RedisSource.StartAsync(Port, _directory, [.. GetArguments()]);
+        var deadline = DateTime.UtcNow + TestTimeouts.LongOperation;
+        while (!await IsReadyAsync())
         {
             if (_process.HasExited)
             {
                 if (_process.Log.Contains("Address already in use", StringComparison.Ordinal))
                 {
-                    await EndAsync();
+                    await StopAsync();
                     return false;
                 }
 
@@ -129,7 +129,7 @@ public sealed class RedisServer : IAsyncDisposable
 
             if (DateTime.UtcNow > deadline)
                 throw new TimeoutException(
-                    $"redis-server on port {Port} did not respond within {Patience.ForWork.TotalSeconds} s. Log:{Environment.NewLine}{_process.Log}");
+                    $"redis-server on port {Port} did not respond within {TestTimeouts.LongOperation.TotalSeconds} s. Log:{Environment.NewLine}{_process.Log}");
 
             await Task.Delay(10);
         }
@@ -138,7 +138,7 @@ public sealed class RedisServer : IAsyncDisposable
     }
 
     // Check the process ID, because another server that uses the port would also reply to PING. Garnet doesn't report its process ID.
-    private async Task<bool> AnswersAsync()
+    private async Task<bool> IsReadyAsync()
     {
         try
         {
@@ -150,18 +150,18 @@ public sealed class RedisServer : IAsyncDisposable
             return info.Text!.Contains($"process_id:{ProcessId}\r\n", StringComparison.Ordinal)
                 || info.Text.Contains("garnet_version:", StringComparison.Ordinal);
         }
-        catch (Exception notYet) when (notYet is SocketException or IOException or RedisErrorException)
+        catch (Exception exception) when (exception is SocketException or IOException or RedisErrorException)
         {
             return false;
         }
     }
 
-    private IEnumerable<string> Arguments()
+    private IEnumerable<string> GetArguments()
     {
         if (_options.SentinelConfiguration is { } lines)
             return
             [
-                WriteOnce(lines), "--port", Port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1", "--dir", _directory,
+                EnsureSentinelConfiguration(lines), "--port", Port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1", "--dir", _directory,
                 .. _options.ExtraArguments, "--sentinel",
             ];
 
@@ -174,7 +174,7 @@ public sealed class RedisServer : IAsyncDisposable
         return [.. arguments, .. password, .. _options.ExtraArguments, .. _restartArguments];
     }
 
-    private string WriteOnce(IReadOnlyList<string> lines)
+    private string EnsureSentinelConfiguration(IReadOnlyList<string> lines)
     {
         var file = Path.Combine(_directory, "sentinel.conf");
         if (!File.Exists(file))

@@ -15,42 +15,42 @@ internal static class RedisSource
     private const string Program = "redis-server", Docker = "docker", Garnet = "garnet";
 
     // Editors and CI agents often omit /usr/local/bin and the Homebrew folder from PATH.
-    private static readonly string[] UsualFolders = ["/usr/bin", "/usr/local/bin", "/opt/homebrew/bin"];
+    private static readonly string[] DefaultFolders = ["/usr/bin", "/usr/local/bin", "/opt/homebrew/bin"];
 
-    private static readonly Lazy<Task<string>> Chosen = new(ChooseAsync);
+    private static readonly Lazy<Task<string>> SelectedSource = new(SelectSourceAsync);
 
-    private static string? NamedImage => Variable("REDIS_TEST_IMAGE");
+    private static string? ConfiguredImage => GetVariable("REDIS_TEST_IMAGE");
 
-    private static string Image => NamedImage ?? "redis:7.0";
+    private static string Image => ConfiguredImage ?? "redis:7.0";
 
     /// <summary>Fails a test whose tier doesn't allow Redis, and skips a test that the selected server doesn't support.</summary>
     public static async Task CheckAsync(RedisServerOptions options)
     {
-        RunningTest.Needs(TestTier.Redis, "uses a Redis");
+        RunningTest.RequireTier(TestTier.Redis, "uses a Redis");
         var isPlain = options is { Password: null, AppendOnly: false, ExtraArguments: [], SentinelConfiguration: null };
-        if (await Chosen.Value == Garnet && (RunningTest.IsNotForGarnet || !isPlain))
+        if (await SelectedSource.Value == Garnet && (RunningTest.IsNotForGarnet || !isPlain))
             Assert.Skip(NeedsRealRedis);
     }
 
-    public static async Task<IServerRun> StartAsync(int port, string directory, IReadOnlyList<string> arguments) => await Chosen.Value switch
+    public static async Task<IRunningServer> StartAsync(int port, string directory, IReadOnlyList<string> arguments) => await SelectedSource.Value switch
     {
         Program => ServerProcess.StartRedis(directory, [FindProgram() ?? throw new InvalidOperationException($"PATH has no {Program}."), .. arguments]),
         Docker when RunningTest.IsAtLeast(TestTier.System) => await RedisContainer.StartOnHostNetworkAsync(Image, directory, arguments),
         Docker => await RedisContainer.StartAsync(Image, port, directory, arguments),
-        _ => await GarnetRun.StartAsync(port),
+        _ => await RunningGarnetServer.StartAsync(port),
     };
 
-    private static async Task<string> ChooseAsync() => Variable("REDIS_TEST_SOURCE") switch
+    private static async Task<string> SelectSourceAsync() => GetVariable("REDIS_TEST_SOURCE") switch
     {
         (Program or Docker or Garnet) and var named => named,
         { } other => throw new InvalidOperationException($"REDIS_TEST_SOURCE is '{other}'; it must be {Program}, {Docker} or {Garnet}."),
-        _ when NamedImage is not null => Docker,
+        _ when ConfiguredImage is not null => Docker,
         _ when FindProgram() is not null => Program,
         _ => await DockerWorksAsync() ? Docker : Garnet,
     };
 
-    private static string? FindProgram() => (Variable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-        .Concat(UsualFolders).Select(folder => Path.Combine(folder, Program)).FirstOrDefault(File.Exists);
+    private static string? FindProgram() => (GetVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
+        .Concat(DefaultFolders).Select(folder => Path.Combine(folder, Program)).FirstOrDefault(File.Exists);
 
     // A running daemon might support only Windows containers or be unable to pull the image, so try to start a container.
     private static async Task<bool> DockerWorksAsync()
@@ -66,5 +66,5 @@ internal static class RedisSource
         }
     }
 
-    private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+    private static string? GetVariable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

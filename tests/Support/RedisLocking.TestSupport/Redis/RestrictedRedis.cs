@@ -38,7 +38,7 @@ public sealed class RestrictedRedis : IAsyncDisposable
     /// Returns the ACL log entries for scripts and for the product's keys and channels. Denied optional commands of the client library are excluded.
     /// </summary>
     /// <param name="prefixes">The prefixes of the product's keys and channels.</param>
-    public async Task<IReadOnlyList<string>> RefusedAsync(params string[] prefixes)
+    public async Task<IReadOnlyList<string>> GetDenialsAsync(params string[] prefixes)
     {
         var log = (await Administrator.SendAsync("ACL", "LOG")).Items.Select(entry => entry.ToString());
         return [.. log.Where(entry => entry.Contains("lua", StringComparison.Ordinal)

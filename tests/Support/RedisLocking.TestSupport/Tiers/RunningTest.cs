@@ -14,12 +14,12 @@ public static class RunningTest
     /// <summary>Fails the test if its tier is lower than required.</summary>
     /// <param name="tier">The minimum tier.</param>
     /// <param name="action">The action that requires the tier, such as "starts a program".</param>
-    public static void Needs(TestTier tier, string action)
+    public static void RequireTier(TestTier tier, string action)
     {
         if (!IsAtLeast(tier))
             throw new InvalidOperationException($"This test {action}, so its class or its method needs the attribute [Tier.{tier}].");
     }
 
     internal static bool IsAtLeast(TestTier tier) =>
-        Traits is not { } traits || (traits.TryGetValue(TierAttribute.Trait, out var declared) && declared.Any(one => Enum.Parse<TestTier>(one) >= tier));
+        Traits is not { } traits || (traits.TryGetValue(TierAttribute.Trait, out var declared) && declared.Any(name => Enum.Parse<TestTier>(name) >= tier));
 }

@@ -33,9 +33,9 @@ public abstract class TimedDiscoverer(IXunitTestCaseDiscoverer inner) : IXunitTe
         ITestFrameworkDiscoveryOptions discoveryOptions, IXunitTestMethod testMethod, IFactAttribute factAttribute)
     {
         var cases = await inner.Discover(discoveryOptions, testMethod, factAttribute);
-        foreach (var one in cases.OfType<XunitTestCase>())
+        foreach (var testCase in cases.OfType<XunitTestCase>())
         {
-            if (one.Traits.TryGetValue(TierAttribute.Trait, out var tiers) && tiers.Contains(nameof(TestTier.Redis)))
+            if (testCase.Traits.TryGetValue(TierAttribute.Trait, out var tiers) && tiers.Contains(nameof(TestTier.Redis)))
                 tiers.Add(nameof(TestTier.System));
         }
 

@@ -8,9 +8,9 @@ namespace RedisLocking.TestSupport;
 /// </remarks>
 public sealed class ManualTime : TimeProvider
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ArmTimeout = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan CreepStep = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan SlowAdvanceStep = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _gate = new();
     private readonly List<ManualTimer> _armed = [];
@@ -85,17 +85,17 @@ public sealed class ManualTime : TimeProvider
 
     /// <summary>Waits until the specified number of timers is pending, so that a test doesn't advance the clock too early.</summary>
     public Task UntilArmedAsync(int timers = 1) =>
-        Eventually.BecomesTrueAsync(() => ArmedTimers >= timers, $"{timers} timers were armed", Patience);
+        Eventually.BecomesTrueAsync(() => ArmedTimers >= timers, $"{timers} timers were armed", ArmTimeout);
 
     /// <summary>
     /// Advances the clock at one tenth of real time until the task completes. Use this method for code that delays between retries while it waits for
     /// a real event, such as a reconnection.
     /// </summary>
-    public async Task<T> CreepUntilAsync<T>(Task<T> task)
+    public async Task<T> AdvanceSlowlyUntilAsync<T>(Task<T> task)
     {
         ArgumentNullException.ThrowIfNull(task);
-        while (await Task.WhenAny(task, Task.Delay(CreepStep * 10)) != task)
-            Advance(CreepStep);
+        while (await Task.WhenAny(task, Task.Delay(SlowAdvanceStep * 10)) != task)
+            Advance(SlowAdvanceStep);
         return await task;
     }
 

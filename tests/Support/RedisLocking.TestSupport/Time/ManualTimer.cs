@@ -3,7 +3,7 @@ namespace RedisLocking.TestSupport;
 /// <summary>Represents a timer of a <see cref="ManualTime"/>, which updates the timer's schedule under its lock.</summary>
 internal sealed class ManualTimer : ITimer
 {
-    private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(uint.MaxValue - 1);
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromMilliseconds(uint.MaxValue - 1);
 
     private readonly ManualTime _time;
     private readonly TimerCallback _callback;
@@ -29,8 +29,8 @@ internal sealed class ManualTimer : ITimer
 
     public bool Change(TimeSpan dueTime, TimeSpan period)
     {
-        Check(dueTime, nameof(dueTime));
-        Check(period, nameof(period));
+        Validate(dueTime, nameof(dueTime));
+        Validate(period, nameof(period));
         if (_disposed)
             return false;
 
@@ -62,9 +62,9 @@ internal sealed class ManualTimer : ITimer
 
     private void Invoke() => _callback(_state);
 
-    private static void Check(TimeSpan value, string argument)
+    private static void Validate(TimeSpan value, string argument)
     {
-        if (value != Timeout.InfiniteTimeSpan && (value < TimeSpan.Zero || value > Longest))
+        if (value != Timeout.InfiniteTimeSpan && (value < TimeSpan.Zero || value > MaxDuration))
             throw new ArgumentOutOfRangeException(argument, value, "The value must be between 0 and 49 days, or Timeout.InfiniteTimeSpan.");
     }
 }

@@ -9,10 +9,10 @@ public sealed class RedisCluster : IAsyncDisposable
     /// <summary>The number of hash slots in a cluster.</summary>
     public const int Slots = 16_384;
 
-    private static readonly TimeSpan BetweenElections = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FailoverRetryInterval = TimeSpan.FromSeconds(10);
 
     // The short timeout is used only while a test waits for a failover, so that a busy machine isn't mistaken for a node failure.
-    private static readonly TimeSpan Quick = TimeSpan.FromSeconds(2), Patient = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ShortNodeTimeout = TimeSpan.FromSeconds(2), LongNodeTimeout = TimeSpan.FromMinutes(1);
 
     private readonly List<RedisServer> _nodes = [];
     private readonly Dictionary<RedisServer, string> _ids = [];
@@ -35,13 +35,13 @@ public sealed class RedisCluster : IAsyncDisposable
     /// <exception cref="TimeoutException">The cluster didn't form in time.</exception>
     public static async Task<RedisCluster> StartAsync()
     {
-        var cluster = await StartFailingOverAsync();
-        await cluster.SetNodeTimeoutAsync(Patient);
+        var cluster = await StartWithAutomaticFailoverAsync();
+        await cluster.SetNodeTimeoutAsync(LongNodeTimeout);
         return cluster;
     }
 
     /// <summary>Starts a cluster that replaces a primary after two seconds without a response. On a busy machine, this can happen to any primary.</summary>
-    public static Task<RedisCluster> StartFailingOverAsync() => StartAsync(primaries: 3, withReplicas: true, nodeTimeout: Quick);
+    public static Task<RedisCluster> StartWithAutomaticFailoverAsync() => StartAsync(primaries: 3, withReplicas: true, nodeTimeout: ShortNodeTimeout);
 
     /// <inheritdoc cref="StartAsync()"/>
     /// <param name="primaries">The number of primaries.</param>
@@ -49,7 +49,7 @@ public sealed class RedisCluster : IAsyncDisposable
     /// <param name="nodeTimeout">How long a node can be unresponsive before it's replaced.</param>
     public static async Task<RedisCluster> StartAsync(int primaries, bool withReplicas, TimeSpan nodeTimeout)
     {
-        RunningTest.Needs(TestTier.System, "uses a Cluster");
+        RunningTest.RequireTier(TestTier.System, "uses a Cluster");
         var cluster = new RedisCluster(primaries, nodeTimeout);
         try
         {
@@ -67,25 +67,25 @@ public sealed class RedisCluster : IAsyncDisposable
     }
 
     /// <summary>Waits until every running node reports that all slots are served.</summary>
-    public Task UntilWellAsync() => EachAsync("every node reports a healthy cluster", async node =>
+    public Task WaitUntilHealthyAsync() => WaitForAllNodesAsync("every node reports a healthy cluster", async node =>
     {
         var info = RedisInfo.Fields(await node.CliAsync("CLUSTER", "INFO"));
-        return info["cluster_state"] == "ok" && info["cluster_slots_assigned"] == Text(Slots) && info["cluster_size"] == Text(_primaries);
+        return info["cluster_state"] == "ok" && info["cluster_slots_assigned"] == Format(Slots) && info["cluster_size"] == Format(_primaries);
     });
 
     /// <summary>Returns the hash slot of a key.</summary>
-    public async Task<int> SlotOfAsync(string key) => (int)(await Running().CliAsync("CLUSTER", "KEYSLOT", key)).Number;
+    public async Task<int> GetSlotAsync(string key) => (int)(await GetRunningNode().CliAsync("CLUSTER", "KEYSLOT", key)).Number;
 
     /// <summary>Returns the primary that serves a slot, according to a running node.</summary>
-    public async Task<RedisServer> PrimaryOfAsync(int slot)
+    public async Task<RedisServer> GetPrimaryAsync(int slot)
     {
-        var ranges = await Running().CliAsync("CLUSTER", "SLOTS");
-        var range = ranges.Items.Single(one => one.Items[0].Number <= slot && slot <= one.Items[1].Number);
+        var ranges = await GetRunningNode().CliAsync("CLUSTER", "SLOTS");
+        var range = ranges.Items.Single(entry => entry.Items[0].Number <= slot && slot <= entry.Items[1].Number);
         return _nodes.Single(node => node.Port == range.Items[2].Items[1].Number);
     }
 
     /// <summary>Returns the replica of a primary.</summary>
-    public async Task<RedisServer> ReplicaOfAsync(RedisServer primary)
+    public async Task<RedisServer> GetReplicaAsync(RedisServer primary)
     {
         // After a failover, a primary discovers its new replica only through gossip.
         RedisReply replicas = null!;
@@ -99,16 +99,16 @@ public sealed class RedisCluster : IAsyncDisposable
     /// <summary>Performs a coordinated failover, which loses no writes, and returns the new primary.</summary>
     public async Task<RedisServer> SwitchOverAsync(RedisServer primary)
     {
-        var replica = await ReplicaOfAsync(primary);
+        var replica = await GetReplicaAsync(primary);
 
         // Redis abandons the failover after 5 seconds, for example if the voting nodes haven't discovered the replica yet.
         Stopwatch? sinceRequest = null;
         await Eventually.BecomesTrueAsync(
             async () =>
             {
-                if (await replica.IsAsync("master"))
+                if (await replica.HasRoleAsync("master"))
                     return true;
-                if (sinceRequest is null || sinceRequest.Elapsed > BetweenElections)
+                if (sinceRequest is null || sinceRequest.Elapsed > FailoverRetryInterval)
                 {
                     sinceRequest = Stopwatch.StartNew();
                     await replica.CliAsync("CLUSTER", "FAILOVER");
@@ -116,22 +116,22 @@ public sealed class RedisCluster : IAsyncDisposable
 
                 return false;
             },
-            "a replica replaced its primary", Patience.ForWork);
-        await PromotedAsync(replica);
+            "a replica replaced its primary", TestTimeouts.LongOperation);
+        await WaitForPromotionAsync(replica);
         return replica;
     }
 
     /// <summary>Kills a primary and returns its replica after the promotion. Writes that weren't replicated are lost.</summary>
     /// <param name="primary">The primary to kill.</param>
-    /// <param name="atOnce">Whether the replica takes over without waiting for the other nodes to detect the failure.</param>
-    public async Task<RedisServer> FailoverAsync(RedisServer primary, bool atOnce = false)
+    /// <param name="immediate">Whether the replica takes over without waiting for the other nodes to detect the failure.</param>
+    public async Task<RedisServer> FailoverAsync(RedisServer primary, bool immediate = false)
     {
-        var replica = await ReplicaOfAsync(primary);
-        var usual = _nodeTimeout;
+        var replica = await GetReplicaAsync(primary);
+        var previousTimeout = _nodeTimeout;
         await primary.KillAsync();
-        await (atOnce ? replica.CliAsync("CLUSTER", "FAILOVER", "TAKEOVER") : SetNodeTimeoutAsync(Quick));
-        await PromotedAsync(replica);
-        await SetNodeTimeoutAsync(usual);
+        await (immediate ? replica.CliAsync("CLUSTER", "FAILOVER", "TAKEOVER") : SetNodeTimeoutAsync(ShortNodeTimeout));
+        await WaitForPromotionAsync(replica);
+        await SetNodeTimeoutAsync(previousTimeout);
         return replica;
     }
 
@@ -148,25 +148,25 @@ public sealed class RedisCluster : IAsyncDisposable
     /// </summary>
     public async Task<SlotMigration> BeginMigrationAsync(int slot, RedisServer to)
     {
-        var from = await PrimaryOfAsync(slot);
-        await to.CliAsync("CLUSTER", "SETSLOT", Text(slot), "IMPORTING", _ids[from]);
-        await from.CliAsync("CLUSTER", "SETSLOT", Text(slot), "MIGRATING", _ids[to]);
+        var from = await GetPrimaryAsync(slot);
+        await to.CliAsync("CLUSTER", "SETSLOT", Format(slot), "IMPORTING", _ids[from]);
+        await from.CliAsync("CLUSTER", "SETSLOT", Format(slot), "MIGRATING", _ids[to]);
         return new SlotMigration(slot, from, to, _ids[to]);
     }
 
     /// <summary>Returns the number of TRYAGAIN errors that the nodes have returned.</summary>
     public async Task<long> CountTryAgainAsync()
     {
-        const string Counted = "errorstat_TRYAGAIN:count=";
-        var said = 0L;
+        const string Prefix = "errorstat_TRYAGAIN:count=";
+        var count = 0L;
         foreach (var node in _nodes)
         {
             var line = (await node.CliAsync("INFO", "errorstats")).Text!.Split("\r\n")
-                .FirstOrDefault(line => line.StartsWith(Counted, StringComparison.Ordinal));
-            said += line is null ? 0 : long.Parse(line[Counted.Length..], CultureInfo.InvariantCulture);
+                .FirstOrDefault(line => line.StartsWith(Prefix, StringComparison.Ordinal));
+            count += line is null ? 0 : long.Parse(line[Prefix.Length..], CultureInfo.InvariantCulture);
         }
 
-        return said;
+        return count;
     }
 
     /// <summary>Stops all nodes.</summary>
@@ -182,7 +182,7 @@ public sealed class RedisCluster : IAsyncDisposable
         {
             ExtraArguments =
             [
-                "--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf", "--cluster-node-timeout", Text((int)timeout.TotalMilliseconds),
+                "--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf", "--cluster-node-timeout", Format((int)timeout.TotalMilliseconds),
                 "--cluster-announce-ip", "127.0.0.1",
                 "--cluster-require-full-coverage", "no", "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1",
             ],
@@ -197,16 +197,16 @@ public sealed class RedisCluster : IAsyncDisposable
             return;
         _nodeTimeout = timeout;
         foreach (var node in _nodes.Where(node => node.IsRunning))
-            await node.CliAsync("CONFIG", "SET", "cluster-node-timeout", Text((int)timeout.TotalMilliseconds));
+            await node.CliAsync("CONFIG", "SET", "cluster-node-timeout", Format((int)timeout.TotalMilliseconds));
     }
 
     private async Task MeetAsync()
     {
         foreach (var (number, node) in _nodes.Index())
-            await node.CliAsync("CLUSTER", "SET-CONFIG-EPOCH", Text(number + 1));
+            await node.CliAsync("CLUSTER", "SET-CONFIG-EPOCH", Format(number + 1));
         foreach (var node in _nodes.Skip(1))
-            await _nodes[0].CliAsync("CLUSTER", "MEET", "127.0.0.1", Text(node.Port));
-        await EachAsync("a node knows all the others", async node =>
+            await _nodes[0].CliAsync("CLUSTER", "MEET", "127.0.0.1", Format(node.Port));
+        await WaitForAllNodesAsync("a node knows all the others", async node =>
         {
             var known = (await node.CliAsync("CLUSTER", "NODES")).Text!;
             return _ids.Values.All(known.Contains) && !known.Contains("handshake");
@@ -219,35 +219,35 @@ public sealed class RedisCluster : IAsyncDisposable
         {
             var first = number * Slots / _primaries;
             var end = (number + 1) * Slots / _primaries;
-            await _nodes[number].CliAsync(["CLUSTER", "ADDSLOTS", .. Enumerable.Range(first, end - first).Select(Text)]);
+            await _nodes[number].CliAsync(["CLUSTER", "ADDSLOTS", .. Enumerable.Range(first, end - first).Select(Format)]);
             if (_nodes.ElementAtOrDefault(number + _primaries) is { } replica)
                 await replica.CliAsync("CLUSTER", "REPLICATE", _ids[_nodes[number]]);
         }
 
-        await UntilWellAsync();
+        await WaitUntilHealthyAsync();
         foreach (var replica in _nodes.Skip(_primaries))
-            await Eventually.BecomesTrueAsync(() => replica.IsAsync("slave"), "a replica follows its primary", Patience.ForWork);
-        await EachAsync("every node has discovered every replica", async node =>
+            await Eventually.BecomesTrueAsync(() => replica.HasRoleAsync("slave"), "a replica follows its primary", TestTimeouts.LongOperation);
+        await WaitForAllNodesAsync("every node has discovered every replica", async node =>
             (await node.CliAsync("CLUSTER", "NODES")).Text!.Split('\n').Count(line => line.Contains("slave")) == _nodes.Count - _primaries);
     }
 
-    private async Task PromotedAsync(RedisServer replica)
+    private async Task WaitForPromotionAsync(RedisServer replica)
     {
-        await Eventually.BecomesTrueAsync(() => replica.IsAsync("master"), "a replica was promoted", Patience.ForWork);
-        await EachAsync("every node that runs knows the new primary", async node =>
+        await Eventually.BecomesTrueAsync(() => replica.HasRoleAsync("master"), "a replica was promoted", TestTimeouts.LongOperation);
+        await WaitForAllNodesAsync("every node that runs knows the new primary", async node =>
         {
-            var line = (await node.CliAsync("CLUSTER", "NODES")).Text!.Split('\n').Single(one => one.StartsWith(_ids[replica], StringComparison.Ordinal));
+            var line = (await node.CliAsync("CLUSTER", "NODES")).Text!.Split('\n').Single(entry => entry.StartsWith(_ids[replica], StringComparison.Ordinal));
             return line.Contains("master") && RedisInfo.Fields(await node.CliAsync("CLUSTER", "INFO"))["cluster_state"] == "ok";
         });
     }
 
-    private async Task EachAsync(string expectation, Func<RedisServer, Task<bool>> holds)
+    private async Task WaitForAllNodesAsync(string expectation, Func<RedisServer, Task<bool>> condition)
     {
         foreach (var node in _nodes.Where(node => node.IsRunning))
-            await Eventually.BecomesTrueAsync(() => holds(node), expectation, Patience.ForWork);
+            await Eventually.BecomesTrueAsync(() => condition(node), expectation, TestTimeouts.LongOperation);
     }
 
-    private RedisServer Running() => _nodes.First(node => node.IsRunning);
+    private RedisServer GetRunningNode() => _nodes.First(node => node.IsRunning);
 
-    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string Format(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

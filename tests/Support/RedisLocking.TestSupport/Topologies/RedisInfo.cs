@@ -8,7 +8,7 @@ public static class RedisInfo
     /// <summary>
     /// Runs a read-only command and retries if the connection is closed. A Sentinel closes client connections when it changes a server's role.
     /// </summary>
-    public static async Task<RedisReply> AskAsync(this RedisServer server, params string[] question)
+    public static async Task<RedisReply> QueryAsync(this RedisServer server, params string[] command)
     {
         RedisReply? reply = null;
         await Eventually.BecomesTrueAsync(
@@ -16,7 +16,7 @@ public static class RedisInfo
             {
                 try
                 {
-                    reply = await server.CliAsync(question);
+                    reply = await server.CliAsync(command);
                     return true;
                 }
                 catch (IOException)
@@ -24,7 +24,7 @@ public static class RedisInfo
                     return false;
                 }
             },
-            $"a server replied to {string.Join(' ', question)}");
+            $"a server replied to {string.Join(' ', command)}");
         return reply!;
     }
 
@@ -46,14 +46,14 @@ public static class RedisInfo
     /// Returns whether the server responds and has the specified role (<c>master</c> or <c>slave</c>). A replica must also be connected to its
     /// primary.
     /// </summary>
-    public static async Task<bool> IsAsync(this RedisServer server, string role)
+    public static async Task<bool> HasRoleAsync(this RedisServer server, string role)
     {
         try
         {
             var fields = Fields(await server.CliAsync("INFO", "replication"));
             return fields["role"] == role && (role == "master" || fields["master_link_status"] == "up");
         }
-        catch (Exception notYet) when (notYet is SocketException or IOException or RedisErrorException)
+        catch (Exception exception) when (exception is SocketException or IOException or RedisErrorException)
         {
             return false;
         }

@@ -40,7 +40,7 @@ public sealed class RedisTls : IAsyncDisposable
         {
             var certificate = Path.Combine(folder, "redis.crt");
             var key = Path.Combine(folder, "redis.key");
-            var made = MakeCertificate(certificate, key);
+            var selfSigned = CreateCertificate(certificate, key);
             var port = LoopbackPort.Pick();
             var server = await RedisServer.StartAsync(new RedisServerOptions
             {
@@ -50,7 +50,7 @@ public sealed class RedisTls : IAsyncDisposable
                     "--tls-ca-cert-file", certificate, "--tls-auth-clients", "no",
                 ],
             });
-            return new RedisTls(server, made, port, folder);
+            return new RedisTls(server, selfSigned, port, folder);
         }
         catch
         {
@@ -67,7 +67,7 @@ public sealed class RedisTls : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private static X509Certificate2 MakeCertificate(string certificateFile, string keyFile)
+    private static X509Certificate2 CreateCertificate(string certificateFile, string keyFile)
     {
         using var key = RSA.Create(2048);
         var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
@@ -81,9 +81,9 @@ public sealed class RedisTls : IAsyncDisposable
         var identifier = new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false);
         request.CertificateExtensions.Add(identifier);
         request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(identifier));
-        using var made = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        File.WriteAllText(certificateFile, made.ExportCertificatePem());
+        using var selfSigned = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        File.WriteAllText(certificateFile, selfSigned.ExportCertificatePem());
         File.WriteAllText(keyFile, key.ExportPkcs8PrivateKeyPem());
-        return X509CertificateLoader.LoadCertificate(made.Export(X509ContentType.Cert));
+        return X509CertificateLoader.LoadCertificate(selfSigned.Export(X509ContentType.Cert));
     }
 }

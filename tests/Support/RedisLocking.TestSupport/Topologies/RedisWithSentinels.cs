@@ -12,19 +12,19 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     /// <summary>The service name that the Sentinels use for the primary.</summary>
     public const string ServiceName = "locking";
 
-    private static readonly TimeSpan Quick = TimeSpan.FromSeconds(1), Patient = TimeSpan.FromHours(1);
+    private static readonly TimeSpan ShortDownAfter = TimeSpan.FromSeconds(1), LongDownAfter = TimeSpan.FromHours(1);
 
     private readonly List<RedisServer> _servers = [];
     private readonly List<RedisServer> _sentinels = [];
     private readonly string? _password;
     private readonly string? _sentinelPassword;
     private int _primary;
-    private TimeSpan _downAfter = Patient;
+    private TimeSpan _downAfter = LongDownAfter;
 
-    private RedisWithSentinels(string? password, bool sentinelsToo)
+    private RedisWithSentinels(string? password, bool secureSentinels)
     {
         _password = password;
-        _sentinelPassword = sentinelsToo ? password : null;
+        _sentinelPassword = secureSentinels ? password : null;
     }
 
     /// <summary>Gets the primary as of the last awaited failover.</summary>
@@ -45,12 +45,12 @@ public sealed class RedisWithSentinels : IAsyncDisposable
 
     /// <summary>Starts the topology, and waits until the replicas are connected and the Sentinels have discovered all nodes.</summary>
     /// <param name="password">The password for the servers, or null.</param>
-    /// <param name="sentinelsToo">Whether the Sentinels also require the password.</param>
+    /// <param name="secureSentinels">Whether the Sentinels also require the password.</param>
     /// <exception cref="TimeoutException">The nodes didn't discover each other in time.</exception>
-    public static async Task<RedisWithSentinels> StartAsync(string? password = null, bool sentinelsToo = false)
+    public static async Task<RedisWithSentinels> StartAsync(string? password = null, bool secureSentinels = false)
     {
-        RunningTest.Needs(TestTier.System, "uses Sentinels");
-        var topology = new RedisWithSentinels(password, sentinelsToo);
+        RunningTest.RequireTier(TestTier.System, "uses Sentinels");
+        var topology = new RedisWithSentinels(password, secureSentinels);
         try
         {
             await topology.StartServersAsync();
@@ -71,7 +71,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     {
         var failed = Primary;
         await failed.KillAsync();
-        await ReplacedAsync(failed);
+        await WaitForFailoverAsync(failed);
     }
 
     /// <summary>Runs an operation on the primary while replication is interrupted, and then fails over like <see cref="FailoverAsync()"/>.</summary>
@@ -84,60 +84,60 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         var failed = Primary;
         await failed.KillAsync();
         replicas.ForEach(replica => replica.Resume());
-        await ReplacedAsync(failed);
+        await WaitForFailoverAsync(failed);
     }
 
     /// <summary>Requests a failover while the primary is still running, and waits for the promotion.</summary>
     public async Task SwitchOverAsync()
     {
-        var former = Primary;
+        var previous = Primary;
         await _sentinels[0].CliAsync("SENTINEL", "FAILOVER", ServiceName);
-        await PromotedAsync(former);
+        await WaitForPromotionAsync(previous);
     }
 
     /// <summary>Restarts a killed server as a replica of the primary, and waits until it's connected.</summary>
-    public async Task ReviveAsync(RedisServer server)
+    public async Task RestartAsReplicaAsync(RedisServer server)
     {
-        await server.RestartAsync("--replicaof", "127.0.0.1", Text(Primary.Port));
-        await Eventually.BecomesTrueAsync(() => server.IsAsync("slave"), "a replica follows its primary", Patience.ForWork);
+        await server.RestartAsync("--replicaof", "127.0.0.1", Format(Primary.Port));
+        await Eventually.BecomesTrueAsync(() => server.HasRoleAsync("slave"), "a replica follows its primary", TestTimeouts.LongOperation);
     }
 
     /// <summary>Configures the Sentinels to consider a server down after one second without a response.</summary>
-    public Task WatchCloselyAsync() => SetDownAfterAsync(Quick);
+    public Task EnableFastFailoverAsync() => SetDownAfterAsync(ShortDownAfter);
 
     /// <summary>Sets how long a server can be unresponsive before the Sentinels consider it down.</summary>
-    public async Task SetDownAfterAsync(TimeSpan silence)
+    public async Task SetDownAfterAsync(TimeSpan downAfter)
     {
-        if (silence == _downAfter)
+        if (downAfter == _downAfter)
             return;
-        _downAfter = silence;
+        _downAfter = downAfter;
         foreach (var sentinel in _sentinels)
-            await sentinel.CliAsync("SENTINEL", "SET", ServiceName, "down-after-milliseconds", Text((int)silence.TotalMilliseconds));
+            await sentinel.CliAsync("SENTINEL", "SET", ServiceName, "down-after-milliseconds", Format((int)downAfter.TotalMilliseconds));
     }
 
     /// <summary>Disables automatic failover, and waits until exactly one server is the primary.</summary>
     public async Task SettleAsync()
     {
-        await SetDownAfterAsync(Patient);
-        await Eventually.BecomesTrueAsync(IsSettledAsync, "the Sentinels agree on a primary, and the other servers follow", Patience.ForWork);
+        await SetDownAfterAsync(LongDownAfter);
+        await Eventually.BecomesTrueAsync(IsSettledAsync, "the Sentinels agree on a primary, and the other servers follow", TestTimeouts.LongOperation);
     }
 
     /// <summary>Waits until the Sentinels report a different primary and that server has the primary role.</summary>
-    public async Task PromotedAsync(RedisServer former)
+    public async Task WaitForPromotionAsync(RedisServer previous)
     {
         RedisServer? promoted = null;
         await Eventually.BecomesTrueAsync(
-            async () => (promoted = await NamedPrimaryAsync()) is { } named && named != former && await named.IsAsync("master"),
-            "Sentinels promoted a replica", Patience.ForWork);
+            async () => (promoted = await GetReportedPrimaryAsync()) is { } named && named != previous && await named.HasRoleAsync("master"),
+            "Sentinels promoted a replica", TestTimeouts.LongOperation);
         _primary = _servers.IndexOf(promoted!);
     }
 
     /// <summary>Polls the replicas until one reports that it's a primary. Returns that server and the timestamp from just before the poll.</summary>
-    public async Task<(RedisServer Promoted, long At)> SeePromotionAsync()
+    public async Task<(RedisServer Promoted, long At)> ObservePromotionAsync()
     {
         using var seen = new CancellationTokenSource();
         var watching = _servers.Where(server => server != Primary).Select(server => WatchAsync(server, seen.Token)).ToList();
-        var first = await await Task.WhenAny(watching).WaitAsync(Patience.ForWork);
+        var first = await await Task.WhenAny(watching).WaitAsync(TestTimeouts.LongOperation);
         await seen.CancelAsync();
         return first;
     }
@@ -145,16 +145,16 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     /// <summary>Stops all servers and Sentinels.</summary>
     public async ValueTask DisposeAsync()
     {
-        foreach (var one in _sentinels.Concat(_servers))
-            await one.DisposeAsync();
+        foreach (var server in _sentinels.Concat(_servers))
+            await server.DisposeAsync();
     }
 
-    private async Task ReplacedAsync(RedisServer failed)
+    private async Task WaitForFailoverAsync(RedisServer failed)
     {
-        var usual = _downAfter;
-        await SetDownAfterAsync(Quick);
-        await PromotedAsync(failed);
-        await SetDownAfterAsync(usual);
+        var previousDownAfter = _downAfter;
+        await SetDownAfterAsync(ShortDownAfter);
+        await WaitForPromotionAsync(failed);
+        await SetDownAfterAsync(previousDownAfter);
     }
 
     private async Task StartServersAsync()
@@ -164,7 +164,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         if (_password is not null)
             common = [.. common, "--masterauth", _password];
         _servers.Add(await RedisServer.StartAsync(new RedisServerOptions { Password = _password, ExtraArguments = common }));
-        var primary = Text(Primary.Port);
+        var primary = Format(Primary.Port);
         for (var replica = 0; replica < 2; replica++)
             _servers.Add(await RedisServer.StartAsync(new RedisServerOptions
             {
@@ -172,7 +172,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
                 ExtraArguments = [.. common, "--replicaof", "127.0.0.1", primary],
             }));
         foreach (var replica in _servers.Skip(1))
-            await Eventually.BecomesTrueAsync(() => replica.IsAsync("slave"), "a replica follows its primary", Patience.ForWork);
+            await Eventually.BecomesTrueAsync(() => replica.HasRoleAsync("slave"), "a replica follows its primary", TestTimeouts.LongOperation);
     }
 
     private async Task StartSentinelsAsync()
@@ -182,8 +182,8 @@ public sealed class RedisWithSentinels : IAsyncDisposable
             Password = _sentinelPassword,
             SentinelConfiguration =
             [
-                $"sentinel monitor {ServiceName} 127.0.0.1 {Text(Primary.Port)} 2",
-                $"sentinel down-after-milliseconds {ServiceName} {Text((int)Patient.TotalMilliseconds)}",
+                $"sentinel monitor {ServiceName} 127.0.0.1 {Format(Primary.Port)} 2",
+                $"sentinel down-after-milliseconds {ServiceName} {Format((int)LongDownAfter.TotalMilliseconds)}",
                 $"sentinel failover-timeout {ServiceName} 3000",
                 .. _password is null ? Array.Empty<string>() : [$"sentinel auth-pass {ServiceName} {_password}"],
                 .. _sentinelPassword is null ? Array.Empty<string>() : [$"requirepass {_sentinelPassword}"],
@@ -192,11 +192,11 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         for (var sentinel = 0; sentinel < 3; sentinel++)
             _sentinels.Add(await RedisServer.StartAsync(options));
         foreach (var sentinel in _sentinels)
-            await Eventually.BecomesTrueAsync(() => KnowsAllAsync(sentinel), "a Sentinel knows the others and the replicas", Patience.ForWork);
+            await Eventually.BecomesTrueAsync(() => HasDiscoveredAllAsync(sentinel), "a Sentinel knows the others and the replicas", TestTimeouts.LongOperation);
     }
 
     // A Sentinel closes a server's client connections when it promotes the server, so reconnect after a failure.
-    private static async Task<(RedisServer, long)> WatchAsync(RedisServer replica, CancellationToken enough)
+    private static async Task<(RedisServer, long)> WatchAsync(RedisServer replica, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -205,20 +205,20 @@ public sealed class RedisWithSentinels : IAsyncDisposable
                 await using var connection = await replica.ConnectAsync();
                 while (true)
                 {
-                    var asked = Stopwatch.GetTimestamp();
+                    var polledAt = Stopwatch.GetTimestamp();
                     if ((await connection.SendAsync("ROLE")).Items[0].Text == "master")
-                        return (replica, asked);
-                    await Task.Delay(1, enough);
+                        return (replica, polledAt);
+                    await Task.Delay(1, cancellationToken);
                 }
             }
             catch (IOException)
             {
-                enough.ThrowIfCancellationRequested();
+                cancellationToken.ThrowIfCancellationRequested();
             }
         }
     }
 
-    private static async Task<bool> KnowsAllAsync(RedisServer sentinel)
+    private static async Task<bool> HasDiscoveredAllAsync(RedisServer sentinel)
     {
         var known = RedisInfo.Pairs(await sentinel.CliAsync("SENTINEL", "MASTER", ServiceName));
         return known["num-slaves"] == "2" && known["num-other-sentinels"] == "2" && known["flags"] == "master";
@@ -226,28 +226,28 @@ public sealed class RedisWithSentinels : IAsyncDisposable
 
     private async Task<bool> IsSettledAsync()
     {
-        _primary = _servers.IndexOf((await NamedPrimaryAsync())!);
+        _primary = _servers.IndexOf((await GetReportedPrimaryAsync())!);
         foreach (var sentinel in _sentinels)
         {
             var known = RedisInfo.Pairs(await sentinel.CliAsync("SENTINEL", "MASTER", ServiceName));
-            if (known["flags"] != "master" || known["port"] != Text(Primary.Port))
+            if (known["flags"] != "master" || known["port"] != Format(Primary.Port))
                 return false;
         }
 
         foreach (var server in _servers)
         {
-            if (!await server.IsAsync(server == Primary ? "master" : "slave"))
+            if (!await server.HasRoleAsync(server == Primary ? "master" : "slave"))
                 return false;
         }
 
         return true;
     }
 
-    private async Task<RedisServer?> NamedPrimaryAsync()
+    private async Task<RedisServer?> GetReportedPrimaryAsync()
     {
         var address = await _sentinels[0].CliAsync("SENTINEL", "get-master-addr-by-name", ServiceName);
-        return _servers.Find(server => Text(server.Port) == address.Items[1].Text);
+        return _servers.Find(server => Format(server.Port) == address.Items[1].Text);
     }
 
-    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string Format(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

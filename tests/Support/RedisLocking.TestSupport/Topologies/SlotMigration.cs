@@ -5,7 +5,7 @@ namespace RedisLocking.TestSupport;
 /// <summary>Represents the migration of a hash slot from one primary to another.</summary>
 public sealed class SlotMigration
 {
-    private const string AtOnce = "100", TimeoutMilliseconds = "10000";
+    private const string BatchSize = "100", TimeoutMilliseconds = "10000";
 
     private readonly string _slot;
     private readonly RedisServer _from, _to;
@@ -22,7 +22,7 @@ public sealed class SlotMigration
     /// <summary>Moves all keys that are in the slot. New keys are created on the destination node.</summary>
     public async Task MoveKeysAsync()
     {
-        while (await _from.CliAsync("CLUSTER", "GETKEYSINSLOT", _slot, AtOnce) is { Items.Count: > 0 } keys)
+        while (await _from.CliAsync("CLUSTER", "GETKEYSINSLOT", _slot, BatchSize) is { Items.Count: > 0 } keys)
             await MoveAsync([.. keys.Texts.Select(key => key!)]);
     }
 

@@ -63,7 +63,7 @@ internal sealed class RecordedDatabase(IAnswerStore answers) : IAnswerStore
 
     private sealed class Transaction(RecordedDatabase database, string prefix, IAnswerStore answers) : IFencedTransaction
     {
-        private AnswerToKeep? _answer;
+        private AnswerToKeep? _response;
 
         public bool IsCommitted { get; private set; }
 
@@ -75,15 +75,15 @@ internal sealed class RecordedDatabase(IAnswerStore answers) : IAnswerStore
 
         public Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
         {
-            _answer = answer;
+            _response = answer;
             return database.StepAsync($"{prefix}keep");
         }
 
         public async Task CommitAsync()
         {
             await database.StepAsync($"{prefix}commit");
-            if (_answer is not null)
-                await answers.KeepAsync(_answer);
+            if (_response is not null)
+                await answers.KeepAsync(_response);
             IsCommitted = true;
             if (database.Before.TryGetValue("reply", out var reply))
                 await reply();

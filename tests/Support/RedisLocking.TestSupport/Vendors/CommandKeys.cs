@@ -24,7 +24,7 @@ internal static class CommandKeys
     public static bool IsScript(string name) => name is "EVAL" or "EVALSHA" or "EVAL_RO" or "EVALSHA_RO";
 
     /// <summary>Returns the keys of a command. The command name must be uppercase.</summary>
-    public static IEnumerable<string> Of(string[] words) => words[0] switch
+    public static IEnumerable<string> GetKeys(string[] words) => words[0] switch
     {
         var name when IsScript(name) => words.Skip(3).Take(int.TryParse(words.ElementAtOrDefault(2), CultureInfo.InvariantCulture, out var count) ? count : 0),
         var name when OnlyKeys.Contains(name) => words.Skip(1),
@@ -34,10 +34,10 @@ internal static class CommandKeys
     };
 
     /// <summary>Returns the hash slot, based on the CRC-16/XMODEM of the hash tag as the Redis Cluster specification defines it.</summary>
-    public static int SlotOf(string key)
+    public static int GetSlot(string key)
     {
         var crc = 0;
-        foreach (var character in TagOf(key))
+        foreach (var character in GetHashTag(key))
         {
             crc ^= character << 8;
             for (var bit = 0; bit < 8; bit++)
@@ -48,7 +48,7 @@ internal static class CommandKeys
     }
 
     /// <summary>Returns the part of a key that is hashed.</summary>
-    public static string TagOf(string key)
+    public static string GetHashTag(string key)
     {
         var start = key.IndexOf('{', StringComparison.Ordinal) + 1;
         var end = start == 0 ? 0 : key.IndexOf('}', start);

@@ -9,10 +9,10 @@ internal static partial class ScriptWrapper
     private static readonly ConcurrentDictionary<string, string> Files = [];
 
     /// <summary>Returns a Lua statement that adds the rule in a file. The file receives the arguments as <c>...</c>.</summary>
-    public static string Rule(string file, params string[] arguments) => $"send = (function(...) {OneLine(file)} end)({string.Join(", ", arguments)});";
+    public static string Rule(string file, params string[] arguments) => $"send = (function(...) {ReadAsSingleLine(file)} end)({string.Join(", ", arguments)});";
 
     /// <summary>Returns a Lua table that has the specified strings as keys.</summary>
-    public static string SetOf(IEnumerable<string> texts) => $"{{ {string.Join(", ", texts.Select(text => $"['{text}'] = true"))} }}";
+    public static string ToLuaSet(IEnumerable<string> values) => $"{{ {string.Join(", ", values.Select(text => $"['{text}'] = true"))} }}";
 
     public static string Wrap(string script, IEnumerable<VendorRule> rules)
     {
@@ -20,8 +20,8 @@ internal static partial class ScriptWrapper
         if (statements.Length == 0)
             return script;
 
-        var tables = string.Join(", ", SetOf(CommandKeys.OnlyKeys), SetOf(CommandKeys.KeysAndValues), SetOf(CommandKeys.WithoutKeys));
-        var wrapper = $"local redis = (function(...) {OneLine("commands.lua")} {statements} {OneLine("facade.lua")} end)({tables}); ";
+        var tables = string.Join(", ", ToLuaSet(CommandKeys.OnlyKeys), ToLuaSet(CommandKeys.KeysAndValues), ToLuaSet(CommandKeys.WithoutKeys));
+        var wrapper = $"local redis = (function(...) {ReadAsSingleLine("commands.lua")} {statements} {ReadAsSingleLine("facade.lua")} end)({tables}); ";
         var body = script.StartsWith("#!", StringComparison.Ordinal) ? script.IndexOf('\n', StringComparison.Ordinal) + 1 : 0;
 
         // Redis reports the line that called the innermost C function. coroutine.wrap returns one, so an error has the line of the script's call.
@@ -29,7 +29,7 @@ internal static partial class ScriptWrapper
     }
 
     // The lines are joined, so these files can contain only full-line comments.
-    private static string OneLine(string file) => Files.GetOrAdd(file, static file =>
+    private static string ReadAsSingleLine(string file) => Files.GetOrAdd(file, static file =>
     {
         using var reader = new StreamReader(typeof(ScriptWrapper).Assembly.GetManifestResourceStream(file)!);
         return string.Join(' ', reader.ReadToEnd().Split('\n', StringSplitOptions.TrimEntries).Where(line => !line.StartsWith("--", StringComparison.Ordinal)));

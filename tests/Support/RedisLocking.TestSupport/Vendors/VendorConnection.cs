@@ -9,14 +9,14 @@ namespace RedisLocking.TestSupport;
 /// <param name="scripts">The wrapped scripts, which all connections share.</param>
 /// <param name="proxyPorts">A map from the port of each cluster node to the port of its proxy.</param>
 internal sealed partial class VendorConnection(
-    IReadOnlyList<VendorRule> rules, ChangedScripts scripts, IReadOnlyDictionary<string, string> proxyPorts) : IConnectionRewriter
+    IReadOnlyList<VendorRule> rules, RewrittenScripts scripts, IReadOnlyDictionary<string, string> proxyPorts) : IConnectionRewriter
 {
     // This command is sent in place of a rejected command, so that the error arrives in order and aborts any transaction.
-    private const string Unknown = "REFUSED-BY-VENDOR";
+    private const string UnknownCommand = "REFUSED-BY-VENDOR";
 
     private readonly ConcurrentQueue<string> _errors = [];
     private readonly ReplyFramer _replies = new();
-    private readonly List<string> _keysOfTransaction = [];
+    private readonly List<string> _transactionKeys = [];
     private bool _isInTransaction;
 
     public byte[] RewriteRequest(byte[] request)
@@ -25,45 +25,45 @@ internal sealed partial class VendorConnection(
         if (words.Length == 0)
             return request;
 
-        var call = CallOf(words);
-        if (rules.Select(rule => rule.Check(call)).FirstOrDefault(error => error is not null) is { } refusal)
+        var call = ParseCall(words);
+        if (rules.Select(rule => rule.Check(call)).FirstOrDefault(error => error is not null) is { } rejection)
         {
-            _errors.Enqueue(refusal);
-            return RespRequest.Format(Unknown);
+            _errors.Enqueue(rejection);
+            return RespRequest.Format(UnknownCommand);
         }
 
-        FollowTransaction(call);
+        TrackTransaction(call);
         return RespRequest.Format(scripts.Rewrite(words));
     }
 
     public ReadOnlyMemory<byte> RewriteReplies(ReadOnlyMemory<byte> bytes) =>
         Encoding.Latin1.GetBytes(string.Concat(_replies.Take(bytes.Span).Select(RewriteReply)));
 
-    private VendorCall CallOf(string[] words)
+    private VendorCall ParseCall(string[] words)
     {
         var name = words[0].ToUpperInvariant();
         var subcommand = words.Length < 2 || CommandKeys.IsScript(name) ? "" : words[1].ToUpperInvariant();
         return new VendorCall(
             name,
             subcommand,
-            [.. CommandKeys.Of([name, .. words[1..]])],
+            [.. CommandKeys.GetKeys([name, .. words[1..]])],
             _isInTransaction,
-            _isInTransaction || name == "WATCH" ? _keysOfTransaction : []);
+            _isInTransaction || name == "WATCH" ? _transactionKeys : []);
     }
 
-    private void FollowTransaction(VendorCall call)
+    private void TrackTransaction(VendorCall call)
     {
         _isInTransaction = call.Name == "MULTI" || (_isInTransaction && call.Name is not ("EXEC" or "DISCARD"));
         if (_isInTransaction || call.Name == "WATCH")
-            _keysOfTransaction.AddRange(call.Keys);
+            _transactionKeys.AddRange(call.Keys);
         else if (call.Name is "EXEC" or "DISCARD" or "UNWATCH")
-            _keysOfTransaction.Clear();
+            _transactionKeys.Clear();
     }
 
     // A replaced hash or port has the same length as the original, so RESP length prefixes remain valid.
     private string RewriteReply(string reply)
     {
-        var isRejection = reply.StartsWith("-ERR unknown command", StringComparison.Ordinal) && reply.Contains(Unknown, StringComparison.Ordinal);
+        var isRejection = reply.StartsWith("-ERR unknown command", StringComparison.Ordinal) && reply.Contains(UnknownCommand, StringComparison.Ordinal);
         if (isRejection && _errors.TryDequeue(out var error))
             return $"-{error}\r\n";
 

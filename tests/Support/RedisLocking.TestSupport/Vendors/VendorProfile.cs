@@ -23,13 +23,13 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
 {
     // The administrative commands that all of the managed services block.
     private static readonly VendorRule NoAdministration =
-        Refuse("ACL DELUSER", "ACL SETUSER", "BGREWRITEAOF", "BGSAVE", "DEBUG", "MIGRATE", "PSYNC", "REPLICAOF", "SAVE", "SHUTDOWN", "SLAVEOF", "SYNC");
+        Reject("ACL DELUSER", "ACL SETUSER", "BGREWRITEAOF", "BGSAVE", "DEBUG", "MIGRATE", "PSYNC", "REPLICAOF", "SAVE", "SHUTDOWN", "SLAVEOF", "SYNC");
 
     // redis.io/docs/latest/operate/rs/references/compatibility/commands: server, cluster, connection
     private static readonly VendorRule[] RedisSoftware =
     [
         NoAdministration,
-        Refuse(
+        Reject(
             "ACL LOG",
             "CLIENT PAUSE",
             "CLIENT REPLY",
@@ -41,7 +41,7 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
             "CLUSTER SHARDS",
             "LASTSAVE",
             "ROLE"),
-        RefuseInScripts("ACL", "INFO"),
+        RejectInScripts("ACL", "INFO"),
     ];
 
     /// <summary>Gets the profile for an unrestricted standalone server.</summary>
@@ -51,7 +51,7 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
     public static VendorProfile Cluster { get; } = new("cluster", VendorTopology.Cluster, []);
 
     /// <summary>Gets the profile for ElastiCache with cluster mode disabled (docs.aws.amazon.com/AmazonElastiCache/latest/dg/SupportedCommands.html).</summary>
-    public static VendorProfile ElastiCache { get; } = new("elasticache", VendorTopology.OneServer, [NoAdministration, Refuse("CONFIG")]);
+    public static VendorProfile ElastiCache { get; } = new("elasticache", VendorTopology.OneServer, [NoAdministration, Reject("CONFIG")]);
 
     /// <summary>
     /// Gets the profile for ElastiCache with cluster mode enabled and for MemoryDB
@@ -67,7 +67,7 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
     public static VendorProfile ElastiCacheServerless { get; } = new("elasticache-serverless", VendorTopology.ClusterOfOne,
     [
         .. ElastiCache.Rules,
-        Refuse(
+        Reject(
             "ACL LOG",
             "CLIENT ID",
             "CLIENT INFO",
@@ -83,19 +83,19 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
             "PSUBSCRIBE",
             "SLOWLOG",
             "WAIT"),
-        RefuseInScripts("TIME"),
+        RejectInScripts("TIME"),
         NoScriptWithoutKeys,
-        OtherSlotsAreRefusedInScripts,
+        OtherSlotsAreRejectedInScripts,
     ]);
 
     /// <summary>
     /// Gets the profile for the Basic to Premium tiers of Azure Cache for Redis, which run standard Redis
     /// (learn.microsoft.com/azure/redis/architecture).
     /// </summary>
-    public static VendorProfile AzureCache { get; } = new("azure-cache", VendorTopology.OneServer, [NoAdministration, Refuse("ACL", "CONFIG")]);
+    public static VendorProfile AzureCache { get; } = new("azure-cache", VendorTopology.OneServer, [NoAdministration, Reject("ACL", "CONFIG")]);
 
     /// <summary>Gets the profile for Redis Cloud and Azure Managed Redis with one shard.</summary>
-    public static VendorProfile RedisCloud { get; } = new("redis-cloud", VendorTopology.OneServer, [.. RedisSoftware, Refuse("CLUSTER")]);
+    public static VendorProfile RedisCloud { get; } = new("redis-cloud", VendorTopology.OneServer, [.. RedisSoftware, Reject("CLUSTER")]);
 
     /// <summary>
     /// Gets the profile for Redis Cloud and Azure Managed Redis (Enterprise policy) with multiple shards behind one endpoint
@@ -110,10 +110,10 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
     public static VendorProfile RedisCloudCluster { get; } = new(
         "redis-cloud-cluster",
         VendorTopology.Cluster,
-        [.. RedisSoftware, OtherSlotsAreRefusedInScripts]);
+        [.. RedisSoftware, OtherSlotsAreRejectedInScripts]);
 
     /// <summary>Gets the profile for Memorystore for Redis (cloud.google.com/memorystore/docs/redis/product-constraints).</summary>
-    public static VendorProfile Memorystore { get; } = new("memorystore", VendorTopology.OneServer, [NoAdministration, Refuse("CLIENT", "CONFIG")]);
+    public static VendorProfile Memorystore { get; } = new("memorystore", VendorTopology.OneServer, [NoAdministration, Reject("CLIENT", "CONFIG")]);
 
     /// <summary>
     /// Gets the profile for Dragonfly's script restriction (dragonflydb.io/docs/managing-dragonfly/scripting). Other differences aren't simulated.
@@ -130,7 +130,7 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
         ];
 
     /// <summary>Gets the profile for contract tests, which <c>REDIS_TEST_PROFILE</c> specifies. The default is <see cref="Standalone"/>.</summary>
-    public static VendorProfile Chosen => Environment.GetEnvironmentVariable("REDIS_TEST_PROFILE") is { Length: > 0 } name
+    public static VendorProfile Selected => Environment.GetEnvironmentVariable("REDIS_TEST_PROFILE") is { Length: > 0 } name
         ? All.FirstOrDefault(profile => profile.Name == name)
             ?? throw new InvalidOperationException($"There is no profile '{name}'. The profiles are: {string.Join(", ", All)}.")
         : Standalone;

@@ -67,7 +67,7 @@ public sealed class VendorRedis : IAsyncDisposable
         }
 
         if (_cluster is not null)
-            await _cluster.UntilWellAsync();
+            await _cluster.WaitUntilHealthyAsync();
         await UntilReplicasFollowAsync();
     }
 
@@ -126,7 +126,7 @@ public sealed class VendorRedis : IAsyncDisposable
             return;
         }
 
-        var scripts = new ChangedScripts(script => ScriptWrapper.Wrap(script, Profile.Rules));
+        var scripts = new RewrittenScripts(script => ScriptWrapper.Wrap(script, Profile.Rules));
         var proxyPorts = new ConcurrentDictionary<string, string>();
         foreach (var server in _cluster is null ? _primaries : Servers)
         {
@@ -156,7 +156,7 @@ public sealed class VendorRedis : IAsyncDisposable
         foreach (var (primary, replica) in _primaries.Zip(_replicas))
         {
             await Eventually.BecomesTrueAsync(
-                async () => await replica.IsAsync("slave")
+                async () => await replica.HasRoleAsync("slave")
                     && (await primary.CliAsync("INFO", "replication")).Text!.Contains("state=online", StringComparison.Ordinal),
                 "a replica follows its primary");
         }

@@ -19,13 +19,13 @@ public sealed partial class VendorRule
     /// Gets a rule that requires the keys of a script, command, or transaction to be in one hash slot. Outside a transaction, the six commands that
     /// the Redis Software proxy splits are exempt.
     /// </summary>
-    public static VendorRule OneSlotForEachCall { get; } = KeepTogether(CommandKeys.SlotOf);
+    public static VendorRule OneSlotForEachCall { get; } = KeepTogether(CommandKeys.GetSlot);
 
     /// <summary>
     /// Gets a rule like <see cref="OneSlotForEachCall"/> that requires equal hash tags. This is the worst case for a proxy with a custom hash
     /// function.
     /// </summary>
-    public static VendorRule OneTagForEachCall { get; } = KeepTogether(CommandKeys.TagOf);
+    public static VendorRule OneTagForEachCall { get; } = KeepTogether(CommandKeys.GetHashTag);
 
     /// <summary>
     /// Gets a rule that runs a script on the shard of its first key, assuming the worst case of one shard per slot. SCAN and KEYS see only that
@@ -34,7 +34,7 @@ public sealed partial class VendorRule
     public static VendorRule OtherSlotsAreMissingInScripts { get; } = new() { InScript = _ => ScriptWrapper.Rule("one-shard.lua", "false") };
 
     /// <summary>Gets a rule like <see cref="OtherSlotsAreMissingInScripts"/> that rejects access to keys in other slots.</summary>
-    public static VendorRule OtherSlotsAreRefusedInScripts { get; } = new() { InScript = _ => ScriptWrapper.Rule("one-shard.lua", "true") };
+    public static VendorRule OtherSlotsAreRejectedInScripts { get; } = new() { InScript = _ => ScriptWrapper.Rule("one-shard.lua", "true") };
 
     /// <summary>Gets a rule that limits a script to the keys in KEYS, unless it starts with <c>--!df flags=allow-undeclared-keys</c>.</summary>
     public static VendorRule DeclaredKeysOnly { get; } = new()
@@ -54,7 +54,7 @@ public sealed partial class VendorRule
 
     /// <summary>Creates a rule that rejects commands as unknown, including in scripts.</summary>
     /// <param name="commands">The uppercase command names. <c>CLIENT</c> matches all subcommands, and <c>CLIENT ID</c> matches one.</param>
-    public static VendorRule Refuse(params string[] commands) => new()
+    public static VendorRule Reject(params string[] commands) => new()
     {
         Check = call =>
         {
@@ -63,23 +63,23 @@ public sealed partial class VendorRule
 
             return commands.Contains($"{call.Name} {call.Subcommand}") ? $"ERR unknown subcommand '{call.Subcommand}'" : null;
         },
-        InScript = _ => Refusal(commands, "ERR Unknown Redis command called from script"),
+        InScript = _ => CreateRejectionRule(commands, "ERR Unknown Redis command called from script"),
     };
 
     /// <summary>Creates a rule that rejects commands only in scripts.</summary>
-    /// <inheritdoc cref="Refuse" path="/param"/>
-    public static VendorRule RefuseInScripts(params string[] commands) => new()
+    /// <inheritdoc cref="Reject" path="/param"/>
+    public static VendorRule RejectInScripts(params string[] commands) => new()
     {
-        InScript = _ => Refusal(commands, "ERR This Redis command is not allowed from script"),
+        InScript = _ => CreateRejectionRule(commands, "ERR This Redis command is not allowed from script"),
     };
 
-    private static VendorRule KeepTogether<TPlace>(Func<string, TPlace> placeOf) => new()
+    private static VendorRule KeepTogether<TShard>(Func<string, TShard> getShard) => new()
     {
         Check = call =>
         {
             if (call is { IsInTransaction: false, Name: "DEL" or "EXISTS" or "MGET" or "MSET" or "TOUCH" or "UNLINK" })
                 return null;
-            if (call.KeysOfTransaction.Concat(call.Keys).DistinctBy(placeOf).Take(2).ToArray() is not [var first, var other])
+            if (call.TransactionKeys.Concat(call.Keys).DistinctBy(getShard).Take(2).ToArray() is not [var first, var other])
                 return null;
 
             return $"CROSSSLOT Keys in request don't hash to the same slot (command='{call.Name}', first-key='{first}', violating-key='{other}')"
@@ -87,7 +87,7 @@ public sealed partial class VendorRule
         },
     };
 
-    private static string Refusal(string[] commands, string error) => ScriptWrapper.Rule("refuse.lua", ScriptWrapper.SetOf(commands), $"'{error}'");
+    private static string CreateRejectionRule(string[] commands, string error) => ScriptWrapper.Rule("refuse.lua", ScriptWrapper.ToLuaSet(commands), $"'{error}'");
 
     // Dragonfly looks for its flags only at the start of the text (DeduceParams in src/server/script_mgr.cc).
     [GeneratedRegex(@"^\s*--!df flags=(?<flags>\S*)\s")]
@@ -99,5 +99,5 @@ public sealed partial class VendorRule
 /// <param name="Subcommand">The uppercase first argument, or an empty string.</param>
 /// <param name="Keys">The keys of the command.</param>
 /// <param name="IsInTransaction">Whether the command follows MULTI.</param>
-/// <param name="KeysOfTransaction">After MULTI, and for WATCH, the keys that were watched or queued so far.</param>
-internal sealed record VendorCall(string Name, string Subcommand, IReadOnlyList<string> Keys, bool IsInTransaction, IReadOnlyList<string> KeysOfTransaction);
+/// <param name="TransactionKeys">After MULTI, and for WATCH, the keys that were watched or queued so far.</param>
+internal sealed record VendorCall(string Name, string Subcommand, IReadOnlyList<string> Keys, bool IsInTransaction, IReadOnlyList<string> TransactionKeys);

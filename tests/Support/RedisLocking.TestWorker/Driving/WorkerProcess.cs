@@ -40,7 +40,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     private static async Task<WorkerProcess> LaunchAsync(string assembly, string connectionString, IEnumerable<string> arguments)
     {
-        RunningTest.Needs(TestTier.System, "starts a program");
+        RunningTest.RequireTier(TestTier.System, "starts a program");
         string[] command =
         [
             "-c", Launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), "dotnet", assembly, connectionString, .. arguments,
@@ -55,7 +55,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
     public async Task<string> NextLineAsync() => await NextLineOrEndAsync() ?? throw new InvalidOperationException("The worker has exited.");
 
     /// <summary>Reads the next output line, or returns null at the end of the output.</summary>
-    public Task<string?> NextLineOrEndAsync() => _process.StandardOutput.ReadLineAsync().WithPatience();
+    public Task<string?> NextLineOrEndAsync() => _process.StandardOutput.ReadLineAsync().WithTestTimeout();
 
     public async Task SendAsync(string command)
     {
@@ -70,7 +70,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
     public async Task KillAsync()
     {
         _process.Kill();
-        await _process.WaitForExitAsync().WithPatience();
+        await _process.WaitForExitAsync().WithTestTimeout();
     }
 
     public async ValueTask DisposeAsync()

@@ -103,7 +103,7 @@ public sealed class DashboardTests(ChartTools tools)
         (await AcquireAsync("a", "1s")).StatusCode.ShouldBe(HttpStatusCode.TooManyRequests);
         (await http.PutAsync($"v1/leases/{lease}", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
         (await http.DeleteAsync($"v1/leases/{lease}")).StatusCode.ShouldBe(HttpStatusCode.NoContent);
-        await LeaseAsync(await waiter.WithPatience());
+        await LeaseAsync(await waiter.WithTestTimeout());
 
         var page = "";
         await Eventually.BecomesTrueAsync(

@@ -105,7 +105,7 @@ internal static class Incidents
         await locks.UntilFiringAsync("LongQueues");
 
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => waiters.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(() => waiters.WithTestTimeout());
         await locks.UntilResolvedAsync("LongQueues");
 
         // The waits time out at different times, so that the queue is never empty.

@@ -40,7 +40,7 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
         finally
         {
             redis.Kill();
-            await redis.WaitForExitAsync().WithPatience();
+            await redis.WaitForExitAsync().WithTestTimeout();
         }
     }
 

@@ -34,7 +34,7 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
             start.Environment[name] = value;
         start.Environment["ASPNETCORE_HTTP_PORTS"] = "0";
         var service = new ServiceProcess(Process.Start(start)!);
-        service.Address = await service.ReadAddressAsync(environment.GetValueOrDefault("Metrics__Port")).WithPatience();
+        service.Address = await service.ReadAddressAsync(environment.GetValueOrDefault("Metrics__Port")).WithTestTimeout();
         _ = service.DrainAsync();
         return service;
     }
@@ -53,7 +53,7 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _process.Kill();
-        await _process.WaitForExitAsync().WithPatience();
+        await _process.WaitForExitAsync().WithTestTimeout();
         _process.Dispose();
     }
 

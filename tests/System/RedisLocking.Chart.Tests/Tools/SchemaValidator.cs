@@ -27,7 +27,7 @@ internal sealed class SchemaValidator : IAsyncDisposable
         {
             await _process.StandardInput.WriteLineAsync(JsonSerializer.Serialize(new { manifest }));
             await _process.StandardInput.FlushAsync();
-            var result = JsonNode.Parse(await _process.StandardOutput.ReadLineAsync().WithPatience()
+            var result = JsonNode.Parse(await _process.StandardOutput.ReadLineAsync().WithTestTimeout()
                 ?? throw new InvalidOperationException("validate.mjs exited. See its errors above."))!;
             return new RenderedChart(
                 [.. result["objects"]!.AsArray().Select(node => new KubeObject(node!.AsObject()))],
@@ -43,7 +43,7 @@ internal sealed class SchemaValidator : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _process.StandardInput.Close();
-        await _process.WaitForExitAsync().WithPatience();
+        await _process.WaitForExitAsync().WithTestTimeout();
         _process.Dispose();
         _gate.Dispose();
     }

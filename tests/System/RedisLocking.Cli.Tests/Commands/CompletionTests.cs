@@ -25,7 +25,7 @@ public sealed class CompletionTests(RedisServerFixture redis) : IClassFixture<Re
         var bash = Process.Start(new ProcessStartInfo("bash", ["--norc", "-c", command]) { RedirectStandardOutput = true })!;
         using (bash)
         {
-            var offered = (await bash.StandardOutput.ReadToEndAsync().WithPatience()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+            var offered = (await bash.StandardOutput.ReadToEndAsync().WithTestTimeout()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
             completed.Split(' ').Except(offered).ShouldBeEmpty();
             offered.ShouldContain(first ?? completed.Split(' ')[0]);
         }

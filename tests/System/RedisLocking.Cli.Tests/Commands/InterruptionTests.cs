@@ -12,7 +12,7 @@ public sealed class InterruptionTests
 
         interruption.Interrupt(15);
 
-        await interruption.Token.CancelledAsync();
+        await interruption.Token.WaitForCancellationAsync();
         interruption.ExitCode.ShouldBe(143);
     }
 

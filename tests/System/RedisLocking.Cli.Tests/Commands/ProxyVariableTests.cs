@@ -20,9 +20,9 @@ public sealed class ProxyVariableTests
         proxy.Pending().ShouldBeFalse();
 
         await using var proxied = List(noProxy: null);
-        using var connection = await proxy.AcceptTcpClientAsync().WithPatience();
+        using var connection = await proxy.AcceptTcpClientAsync().WithTestTimeout();
         using var request = new StreamReader(connection.GetStream());
-        (await request.ReadLineAsync().WithPatience()).ShouldStartWith($"GET {service.Address}v1/locks");
+        (await request.ReadLineAsync().WithTestTimeout()).ShouldStartWith($"GET {service.Address}v1/locks");
 
         Redislock List(string? noProxy) => Redislock.StartWith(
             new()

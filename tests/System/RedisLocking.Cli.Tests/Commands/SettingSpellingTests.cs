@@ -39,7 +39,7 @@ public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFi
         {
             await using var notes = new StringWriter();
             await using var backend = connection.Open(parsed, new Report(json: false, TextWriter.Null, notes), TimeProvider.System);
-            var options = connection.RedisOptions(parsed);
+            var options = connection.CreateRedisOptions(parsed);
             options.Ttl = hold.Read(parsed).Ttl;
             var actual = typeof(RedisLockOptions).GetProperty(name)!.GetValue(options)!.ToString();
             if (spelling.Expected == SettingSpelling.Connected)

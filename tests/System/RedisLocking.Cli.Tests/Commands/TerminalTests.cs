@@ -80,8 +80,8 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
         using var script = Process.Start(start)!;
         await script.StandardInput.WriteAsync(typed);
         await script.StandardInput.FlushAsync();
-        var shown = await script.StandardOutput.ReadToEndAsync().WithPatience();
-        await script.WaitForExitAsync().WithPatience();
+        var shown = await script.StandardOutput.ReadToEndAsync().WithTestTimeout();
+        await script.WaitForExitAsync().WithTestTimeout();
         return shown;
     }
 }

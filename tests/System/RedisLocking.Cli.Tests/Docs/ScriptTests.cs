@@ -13,7 +13,7 @@ public sealed class ScriptTests
         var section = Document.Section(RepositoryRoot.Read("docs/cli.md"), "acquire, renew, release");
 
         using var bash = Process.Start("bash", ["--norc", "-c", $"{FailingTool}\n{Document.Code(section, "sh").First()}"]);
-        await bash.WaitForExitAsync().WithPatience();
+        await bash.WaitForExitAsync().WithTestTimeout();
 
         bash.ExitCode.ShouldBe(75);
     }

@@ -80,7 +80,7 @@ public sealed class OneServerTests
             while (ownProxy.ScriptCalls < calls && !running.IsCompleted)
                 await Task.Delay(1);
             await interruption.CancelAsync();
-            await ((Task)running).WithPatience().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await ((Task)running).WithTestTimeout().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
             // The first script might be part of the read-only survey, which needs no cleanup.
             examination.CleanupResult?.ShouldBe(Verdict.Ok("No key of this run is left."));

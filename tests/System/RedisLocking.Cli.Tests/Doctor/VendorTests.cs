@@ -21,7 +21,7 @@ public sealed class VendorTests
     [Fact]
     public async Task Checks_that_the_server_blocks_are_reported_as_unknown_with_advice()
     {
-        await using var redis = await VendorRedis.StartAsync(VendorRule.Refuse("CONFIG", "CLIENT", "INFO", "TIME"));
+        await using var redis = await VendorRedis.StartAsync(VendorRule.Reject("CONFIG", "CLIENT", "INFO", "TIME"));
 
         var diagnosis = await DoctorRunner.RunAsync(redis.ConnectionString);
 

@@ -62,13 +62,13 @@ internal sealed class LockServer : IAsyncDisposable
     public async Task StopAsync()
     {
         Redislock.Signal(_process.Id, Redislock.Term);
-        await _process.WaitForExitAsync().WithPatience();
+        await _process.WaitForExitAsync().WithTestTimeout();
     }
 
     public async Task KillAsync()
     {
         _process.Kill();
-        await _process.WaitForExitAsync().WithPatience();
+        await _process.WaitForExitAsync().WithTestTimeout();
     }
 
     public async ValueTask DisposeAsync()
@@ -82,7 +82,7 @@ internal sealed class LockServer : IAsyncDisposable
     private static async Task<string> AddressAsync(StreamReader output)
     {
         const string listening = "Now listening on: ";
-        while (await output.ReadLineAsync().WithPatience() is { } line)
+        while (await output.ReadLineAsync().WithTestTimeout() is { } line)
         {
             if (line.IndexOf(listening, StringComparison.Ordinal) is var start and >= 0)
             {

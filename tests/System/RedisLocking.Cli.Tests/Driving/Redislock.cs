@@ -79,9 +79,9 @@ internal sealed partial class Redislock : IAsyncDisposable
     /// <summary>Returns the next line of standard output.</summary>
     public async Task<string> NextLineAsync()
     {
-        var line = await _process.StandardOutput.ReadLineAsync().WithPatience();
+        var line = await _process.StandardOutput.ReadLineAsync().WithTestTimeout();
         if (line is null)
-            throw new InvalidOperationException($"redislock exited with code {(await WaitForExitAsync()).ExitCode}. Standard error: {await _error.WithPatience()}");
+            throw new InvalidOperationException($"redislock exited with code {(await WaitForExitAsync()).ExitCode}. Standard error: {await _error.WithTestTimeout()}");
         _consumedOutput.AppendLine(line);
         return line;
     }
@@ -114,7 +114,7 @@ internal sealed partial class Redislock : IAsyncDisposable
     {
         var output = _process.StandardOutput.ReadToEndAsync();
         await _process.WaitForExitAsync().WaitAsync(timeout ?? TimeSpan.FromMinutes(1));
-        return new Result(_process.ExitCode, _consumedOutput + await output.WithPatience(), await _error.WithPatience());
+        return new Result(_process.ExitCode, _consumedOutput + await output.WithTestTimeout(), await _error.WithTestTimeout());
     }
 
     public async ValueTask DisposeAsync()
@@ -122,7 +122,7 @@ internal sealed partial class Redislock : IAsyncDisposable
         if (!_process.HasExited)
         {
             _process.Kill();
-            await _process.WaitForExitAsync().WithPatience();
+            await _process.WaitForExitAsync().WithTestTimeout();
         }
         _process.Dispose();
     }

@@ -9,9 +9,9 @@ public sealed class CrontabOracleTests
     [Fact]
     public void Crontab_finds_the_same_occurrences_as_the_reference_in_every_time_zone()
     {
-        foreach (var walk in MinuteWalk.OfAllZones())
+        foreach (var walk in ScheduleOracle.ForAllZones())
         {
-            foreach (var plain in MinuteWalk.Schedules)
+            foreach (var plain in ScheduleOracle.Schedules)
             {
                 var crontab = new Crontab(plain.Expression, walk.Zone.Id);
                 var expected = walk.Find(plain);
@@ -29,5 +29,5 @@ public sealed class CrontabOracleTests
         }
     }
 
-    private static bool IsNearChange(MinuteWalk walk, DateTimeOffset time) => walk.Changes.Any(change => Math.Abs((change - time).TotalHours) < 26);
+    private static bool IsNearChange(ScheduleOracle walk, DateTimeOffset time) => walk.Changes.Any(change => Math.Abs((change - time).TotalHours) < 26);
 }

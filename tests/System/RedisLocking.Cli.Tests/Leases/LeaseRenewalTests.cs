@@ -27,7 +27,7 @@ public sealed class LeaseRenewalTests
 
         lost.IsCompleted.ShouldBeFalse();
         await stop.CancelAsync();
-        (await lost.WithPatience()).ShouldBeNull();
+        (await lost.WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class LeaseRenewalTests
         var lease = CreateRenewal(new ScriptedBackend(_ => Task.FromResult(true)));
         _time.Advance(TimeSpan.FromSeconds(31));
 
-        (await lease.RenewUntilLostAsync(CancellationToken.None).WithPatience()).ShouldNotBeNull().Remaining.ShouldBe(TimeSpan.FromSeconds(-2));
+        (await lease.RenewUntilLostAsync(CancellationToken.None).WithTestTimeout()).ShouldNotBeNull().Remaining.ShouldBe(TimeSpan.FromSeconds(-2));
     }
 
     private LeaseRenewal CreateRenewal(ScriptedBackend store) => new(store, new AcquiredLease("handle", "job", 1, Times.Ttl, _time.GetTimestamp()), Times, _time);

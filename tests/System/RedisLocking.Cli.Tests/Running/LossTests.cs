@@ -152,7 +152,7 @@ public sealed class LossTests
 
         await run.WriteAsync("end\n");
 
-        await cut.WithPatience();
+        await cut.WithTestTimeout();
         var result = await run.WaitForExitAsync(ExitTimeout);
         result.ExitCode.ShouldBe(6);
         result.Error.ShouldContain("The lock is free after its TTL at the latest");

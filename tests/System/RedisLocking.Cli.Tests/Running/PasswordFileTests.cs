@@ -32,7 +32,7 @@ public sealed class PasswordFileTests : IDisposable
     [Fact]
     public async Task Doctor_uses_the_password_file_for_all_connections()
     {
-        await using var redis = await RedisWithSentinels.StartAsync(password: "right", sentinelsToo: true);
+        await using var redis = await RedisWithSentinels.StartAsync(password: "right", secureSentinels: true);
         await redis.SetDownAfterAsync(TimeSpan.FromSeconds(15)); // doctor warns about a longer time.
         await File.WriteAllTextAsync(_file, "right");
 

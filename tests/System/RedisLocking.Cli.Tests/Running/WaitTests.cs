@@ -11,7 +11,7 @@ public sealed class WaitTests
     {
         await using var redis = await RedisServer.StartAsync();
         using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString });
-        await using var held = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var held = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await using var run = Redislock.Start(redis, "run", "--key", "job", "--wait", "forever", "--timeout", "3s", "--", "echo", "ran");
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("job"))?.Queue.Count > 0, "it waits");
 
@@ -29,7 +29,7 @@ public sealed class WaitTests
     {
         await using var redis = await RedisServer.StartAsync();
         using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString });
-        await locks.Mutex("job").TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
+        await locks.Mutex("job").TryAcquireDetachedAsync(TimeSpan.Zero).WithTestTimeout();
         await using var run = Redislock.Start(redis, "run", "--key", "job", "--wait", "6s", "--timeout", "3s", "--", "true");
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("job"))?.Queue.Count > 0, "it waits");
 

@@ -83,6 +83,6 @@ public sealed class ChangedNameTests
             "break" => backend.BreakAsync(name, leaseId: null, CancellationToken.None),
             _ => backend.Jobs.ReadAsync(name, CancellationToken.None),
         };
-        await running.WithPatience();
+        await running.WithTestTimeout();
     }
 }

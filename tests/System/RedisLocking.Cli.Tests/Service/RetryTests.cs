@@ -137,7 +137,7 @@ public sealed class RetryTests
 
         await cancellation.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(acquiring.WithPatience());
+        await Should.ThrowAsync<OperationCanceledException>(acquiring.WithTestTimeout());
         service.Requests[^1].Path.ShouldBe($"/v1/leases/{Handle}");
         service.Requests.SkipLast(1).DistinctBy(sent => sent.Key).ShouldHaveSingleItem();
     }
@@ -168,7 +168,7 @@ public sealed class RetryTests
         await using var service = new ScriptedService(request => request.Number == 1 ? Unavailable : new Response(status));
         await using var backend = Backend(service, timeout: 30);
 
-        (await backend.ReleaseAsync(Handle, CancellationToken.None).WithPatience()).ShouldBe(wasHeld);
+        (await backend.ReleaseAsync(Handle, CancellationToken.None).WithTestTimeout()).ShouldBe(wasHeld);
 
         service.Requests.Select(sent => sent.Key).Distinct().ShouldHaveSingleItem().ShouldNotBeNull();
     }
@@ -184,7 +184,7 @@ public sealed class RetryTests
         await using var service = new ScriptedService(request => request.Number == 3 ? new Response(204) : Problem(400, "bad-request"));
         await using var backend = Backend(service, timeout: 30);
 
-        (await backend.ReleaseAsync(handle.Value, CancellationToken.None).WithPatience()).ShouldBeTrue();
+        (await backend.ReleaseAsync(handle.Value, CancellationToken.None).WithTestTimeout()).ShouldBeTrue();
 
         (await Should.ThrowAsync<CommandException>(() => backend.ReleaseAsync(handle.Value[..^4], CancellationToken.None))).ExitCode.ShouldBe(64);
         service.Requests.Count.ShouldBe(4);
@@ -207,7 +207,7 @@ public sealed class RetryTests
     private async Task<AcquiredLease?> AcquireAsync(ScriptedService service, LockRequest request, int timeout = 30)
     {
         await using var backend = Backend(service, timeout);
-        return await backend.AcquireAsync(request, CancellationToken.None).WithPatience();
+        return await backend.AcquireAsync(request, CancellationToken.None).WithTestTimeout();
     }
 
     private ServiceBackend Backend(ScriptedService service, int timeout) =>

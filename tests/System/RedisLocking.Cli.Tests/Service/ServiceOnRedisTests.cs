@@ -38,8 +38,8 @@ public sealed class ServiceOnRedisTests
         string[] settings = [$"Redis:ConnectionString={redis.ConnectionString}", "Service:MaxWait=00:00:20", "Service:DrainDelay=00:00:00"];
         await using var old = await LockServer.StartAtAsync(address, settings);
         using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString });
-        await using var held = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var leadership = await locks.Election("lead").TryCampaignAsync("test", TimeSpan.Zero).WithPatience();
+        await using var held = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var leadership = await locks.Election("lead").TryCampaignAsync("test", TimeSpan.Zero).WithTestTimeout();
         await using var waiter = old.Start("run", "--key", "job", "--wait", "forever", "--", "echo", "ran");
         await using var candidate = old.Start("elect", "--name", "lead", "--once", "--", "echo", "led");
         await BothWaitAsync();

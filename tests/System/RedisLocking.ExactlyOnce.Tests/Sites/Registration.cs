@@ -8,14 +8,14 @@ internal sealed record Registration(string Route, string Email, Guid Key)
     public static Registration New(string route) => new(route, $"{Guid.NewGuid():N}@example.com", Guid.NewGuid());
 
     /// <summary>Returns a registration of the same email address by another client.</summary>
-    public Registration Rival() => this with { Key = Guid.NewGuid() };
+    public Registration CreateCompetitor() => this with { Key = Guid.NewGuid() };
 }
 
-internal sealed record Answer(HttpStatusCode Status, string? Location, User? User)
+internal sealed record RegistrationResponse(HttpStatusCode Status, string? Location, User? User)
 {
-    public static readonly Answer Taken = new(HttpStatusCode.BadRequest, Location: null, User: null);
+    public static readonly RegistrationResponse Taken = new(HttpStatusCode.BadRequest, Location: null, User: null);
 
-    public bool AsksForRetry => Status is HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable;
+    public bool IsRetryable => Status is HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable;
 
-    public static Answer Created(User user) => new(HttpStatusCode.Created, $"/users/{user.Id}", user);
+    public static RegistrationResponse Created(User user) => new(HttpStatusCode.Created, $"/users/{user.Id}", user);
 }

@@ -8,10 +8,10 @@ namespace RedisLocking.ExactlyOnce.Tests.Sites;
 /// <summary>Runs the shop as a separate process, and sends requests to it.</summary>
 internal sealed class ShopServer : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(120);
 
     private readonly string _directory = Directory.CreateTempSubdirectory("redis-locking-shop-").FullName;
-    private readonly HttpClient _http = new() { BaseAddress = new Uri($"http://127.0.0.1:{LoopbackPort.Pick()}"), Timeout = Patience };
+    private readonly HttpClient _http = new() { BaseAddress = new Uri($"http://127.0.0.1:{LoopbackPort.Pick()}"), Timeout = MaxWait };
 
     public ShopServer(IEnumerable<string> settings) => Process = ServerProcess.Start(
         _directory,
@@ -25,36 +25,36 @@ internal sealed class ShopServer : IAsyncDisposable
     public async Task StartedAsync()
     {
         await Eventually.BecomesTrueAsync(
-            () => Process.HasExited || Process.Log.Contains("Application started", StringComparison.Ordinal), "the shop has started", Patience);
+            () => Process.HasExited || Process.Log.Contains("Application started", StringComparison.Ordinal), "the shop has started", MaxWait);
         Process.HasExited.ShouldBeFalse(Process.Log);
     }
 
     /// <summary>Retries the request for as long as the shop returns a retryable status, as a client must.</summary>
-    public async Task<Answer> RegisterAsync(Registration registration)
+    public async Task<RegistrationResponse> RegisterAsync(Registration registration)
     {
-        Answer answer = null!;
-        await Eventually.BecomesTrueAsync(async () => !(answer = await SendAsync(registration)).AsksForRetry, "a registration gets a final response", Patience);
-        return answer;
+        RegistrationResponse result = null!;
+        await Eventually.BecomesTrueAsync(async () => !(result = await SendAsync(registration)).IsRetryable, "a registration gets a final response", MaxWait);
+        return result;
     }
 
     /// <summary>Sends a new registration, and pauses the process with SIGSTOP when the request reaches the stop point.</summary>
-    public async Task<(Registration Registration, Task<Answer> Answer)> StopAtAsync(string route, StopPoint point)
+    public async Task<(Registration Registration, Task<RegistrationResponse> Response)> StopAtAsync(string route, StopPoint point)
     {
         var registration = Registration.New(route);
-        var answer = SendAsync(registration, point);
-        await Eventually.BecomesTrueAsync(HasReachedAsync, $"a request is at the point {point}", Patience);
+        var result = SendAsync(registration, point);
+        await Eventually.BecomesTrueAsync(HasReachedAsync, $"a request is at the point {point}", MaxWait);
         Process.Pause();
         File.Delete(StopFile);
-        return (registration, answer);
+        return (registration, result);
 
         // On a busy machine, a request can lose its short lease before it reaches the stop point. A new request then replaces it.
         async Task<bool> HasReachedAsync()
         {
-            if (answer.IsCompleted)
+            if (result.IsCompleted)
             {
-                (await answer).Status.ShouldBe(HttpStatusCode.ServiceUnavailable, $"The request has passed {point} without a stop.");
+                (await result).Status.ShouldBe(HttpStatusCode.ServiceUnavailable, $"The request has passed {point} without a stop.");
                 registration = Registration.New(route);
-                answer = SendAsync(registration, point);
+                result = SendAsync(registration, point);
             }
 
             return File.Exists(StopFile);
@@ -73,7 +73,7 @@ internal sealed class ShopServer : IAsyncDisposable
     private string EndOfLog() =>
         string.Join('\n', Process.Log.Split('\n').Where(line => !line.TrimStart().StartsWith("at ", StringComparison.Ordinal)).TakeLast(40));
 
-    private async Task<Answer> SendAsync(Registration registration, StopPoint? point = null)
+    private async Task<RegistrationResponse> SendAsync(Registration registration, StopPoint? point = null)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, registration.Route) { Content = JsonContent.Create(new NewUser(registration.Email)) };
         request.Headers.Add("Idempotency-Key", $"\"{registration.Key}\"");
@@ -83,7 +83,7 @@ internal sealed class ShopServer : IAsyncDisposable
         using var response = await _http.SendAsync(request);
         if (response.StatusCode is not (HttpStatusCode.Created or HttpStatusCode.BadRequest or HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable))
             Assert.Fail($"The shop returned {response.StatusCode}. The end of its log:{Environment.NewLine}{EndOfLog()}");
-        return new Answer(response.StatusCode, response.Headers.Location?.OriginalString,
+        return new RegistrationResponse(response.StatusCode, response.Headers.Location?.OriginalString,
             response.IsSuccessStatusCode ? await response.Content.ReadFromJsonAsync<User>() : null);
     }
 }

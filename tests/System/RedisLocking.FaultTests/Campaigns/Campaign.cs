@@ -76,7 +76,7 @@ internal sealed class Campaign
         }
     }
 
-    private bool IsOver(TimeSpan end) => Clock.Now >= end && (_environment.CountGrants() >= _plan.MinGrants || Clock.Now >= end + Patience.ForWork);
+    private bool IsOver(TimeSpan end) => Clock.Now >= end && (_environment.CountGrants() >= _plan.MinGrants || Clock.Now >= end + TestTimeouts.LongOperation);
 
     private async Task InjectAndRecordAsync(CampaignFault fault, Random random)
     {
@@ -130,6 +130,6 @@ internal sealed class Campaign
         && !key.StartsWith("locks:acks", StringComparison.Ordinal) // It expires after a minute.
         && !key.Contains(CampaignRules.ProbePrefix, StringComparison.Ordinal) // Checked after its fault.
         && !key.EndsWith("}:trace", StringComparison.Ordinal) // The trace of a holder that could not remove it expires after 10 minutes.
-        && key != RedisBehindOneName.ReplicatedKey
+        && key != SingleEndpointRedis.ReplicatedKey
         && key != "__Booksleeve_TieBreak"; // The client chooses among multiple primaries by this key.
 }

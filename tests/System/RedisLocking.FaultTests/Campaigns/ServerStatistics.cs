@@ -16,8 +16,8 @@ internal sealed class ServerStatistics(CampaignServers servers)
         var clients = 0;
         foreach (var primary in await servers.GetPrimariesAsync())
         {
-            clients += (await primary.AskAsync("CLIENT", "LIST")).Text!.Count(item => item == '\n');
-            NativeDeletes = Math.Max(NativeDeletes, CommandStatistics.NativeDeletes((await primary.AskAsync("INFO", "commandstats")).Text!));
+            clients += (await primary.QueryAsync("CLIENT", "LIST")).Text!.Count(item => item == '\n');
+            NativeDeletes = Math.Max(NativeDeletes, CommandStatistics.NativeDeletes((await primary.QueryAsync("INFO", "commandstats")).Text!));
         }
 
         _samples.Add(((await servers.KeysAsync()).Count, clients, (await servers.ChannelsAsync()).Count));

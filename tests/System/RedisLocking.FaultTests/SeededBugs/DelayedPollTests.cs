@@ -37,7 +37,7 @@ public sealed class DelayedPollTests
             // A waiter polls again when a keep-alive finds that the lock isn't marked as having waiters.
             late = run.Network.DetainNextRequestContaining(PollArguments);
             await run.Server.CliAsync("SET", SeededRun.Key, lease.LeaseId, "PX", "30000");
-            await late.Caught.WithPatience();
+            await late.Caught.WithTestTimeout();
             (await waiting).ShouldBeNull();
 
             // Wait for the waiter to leave the queue. On a busy machine, the provider could otherwise close before it reconnects and leave its entry behind.
@@ -46,7 +46,7 @@ public sealed class DelayedPollTests
 
         // Wait until Redis has seen the disconnect, so that it doesn't treat the new queue entry as belonging to a live process.
         await Eventually.BecomesTrueAsync(async () => await CountOtherSubscribersAsync(run, lease) == 0, "the other provider has disconnected");
-        await late.DeliverAsync().WithPatience();
+        await late.DeliverAsync().WithTestTimeout();
         await run.ReleaseAsync(lease);
         return await run.CheckHistoryAsync(expectNoKeys: true);
     }

@@ -48,7 +48,7 @@ internal sealed class SeededRun : IAsyncDisposable
         ILockLease? lease;
         try
         {
-            lease = await OutsideOfTheFlow.RunAsync(() => locks.Mutex(Name, new LeaseOptions { Ttl = _ttl }).TryAcquireAsync(wait).AsTask()).WithPatience();
+            lease = await SeparateAsyncFlow.RunAsync(() => locks.Mutex(Name, new LeaseOptions { Ttl = _ttl }).TryAcquireAsync(wait).AsTask()).WithTestTimeout();
         }
         catch (LockUnavailableException)
         {
@@ -80,7 +80,7 @@ internal sealed class SeededRun : IAsyncDisposable
     {
         var (process, attemptId) = _attempts[lease];
         _events.Add(new Releasing(Clock.Now, process, attemptId));
-        var wasOurs = await lease.ReleaseAsync().WithPatience();
+        var wasOurs = await lease.ReleaseAsync().WithTestTimeout();
         _events.Add(new Released(Clock.Now, process, attemptId, wasOurs ? ReleaseOutcome.Ours : ReleaseOutcome.NotOurs));
     }
 
@@ -114,7 +114,7 @@ internal sealed class SeededRun : IAsyncDisposable
     }
 
     private static RedisLockProvider Open(string endpoint) =>
-        new(new RedisLockOptions { ConnectionString = endpoint, OperationDeadline = Patience.ForCall });
+        new(new RedisLockOptions { ConnectionString = endpoint, OperationDeadline = TestTimeouts.ServerCall });
 
     private static bool IsHeld(ILockLease lease)
     {

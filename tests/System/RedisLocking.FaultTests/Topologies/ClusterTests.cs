@@ -57,13 +57,13 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await using var locks = topology.Open();
         await using var other = topology.Open();
         var name = NewName();
-        var slot = await Cluster.SlotOfAsync(name);
-        var from = await Cluster.PrimaryOfAsync(slot);
+        var slot = await Cluster.GetSlotAsync(name);
+        var from = await Cluster.GetPrimaryAsync(slot);
         var lease = await locks.Mutex(name, Short).AcquireAsync(LongWait);
 
         await Cluster.MigrateSlotAsync(slot, (await PrimariesAsync()).First(node => node != from));
 
-        (await Cluster.PrimaryOfAsync(slot)).ShouldNotBe(from);
+        (await Cluster.GetPrimaryAsync(slot)).ShouldNotBe(from);
         await Task.Delay(Short.Ttl!.Value * 1.5);
         lease.ThrowIfLost();
         (await TryAcquireAsync(other, name)).ShouldBeNull();
@@ -78,17 +78,17 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await using var locks = topology.Open();
         await using var other = topology.Open();
         var name = NewName();
-        var slot = await Cluster.SlotOfAsync(name);
-        var from = await Cluster.PrimaryOfAsync(slot);
+        var slot = await Cluster.GetSlotAsync(name);
+        var from = await Cluster.GetPrimaryAsync(slot);
         var handle = await (await locks.Mutex(name).AcquireAsync(LongWait)).DetachAsync();
-        var waiting = OutsideOfTheFlow.RunAsync(() => other.Mutex(name).AcquireAsync(LongWait).AsTask());
+        var waiting = SeparateAsyncFlow.RunAsync(() => other.Mutex(name).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
 
         await Cluster.MigrateSlotAsync(slot, (await PrimariesAsync()).First(node => node != from));
 
         (await locks.Attach(handle).RenewAsync()).ShouldBeTrue();
         (await locks.Attach(handle).ReleaseAsync()).ShouldBeTrue();
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(locks.Attach(handle).FencingToken);
     }
 
@@ -97,8 +97,8 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
     {
         await using var locks = topology.Open();
         var name = NewName();
-        var slot = await Cluster.SlotOfAsync(name);
-        var from = await Cluster.PrimaryOfAsync(slot);
+        var slot = await Cluster.GetSlotAsync(name);
+        var from = await Cluster.GetPrimaryAsync(slot);
         var before = await locks.Mutex(name).AcquireAsync(LongWait);
         await before.ReleaseAsync();
 
@@ -107,12 +107,12 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         // The token counter has moved and the lock key doesn't exist, so both nodes return TRYAGAIN for a script that needs both keys.
         var migration = await Cluster.BeginMigrationAsync(slot, (await PrimariesAsync()).First(node => node != from));
         await migration.MoveKeysAsync();
-        var acquiring = OutsideOfTheFlow.RunAsync(() => locks.Mutex(name).AcquireAsync(LongWait).AsTask());
+        var acquiring = SeparateAsyncFlow.RunAsync(() => locks.Mutex(name).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > tryAgainCount, "a node returned TRYAGAIN");
         acquiring.IsCompleted.ShouldBeFalse();
         await migration.FinishAsync();
 
-        await using var lease = await acquiring.WithPatience();
+        await using var lease = await acquiring.WithTestTimeout();
         lease.FencingToken.ShouldBeGreaterThan(before.FencingToken);
     }
 
@@ -122,11 +122,11 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await using var locks = topology.Open();
         await using var other = topology.Open();
         var name = NewName();
-        var slot = await Cluster.SlotOfAsync(name);
-        var from = await Cluster.PrimaryOfAsync(slot);
+        var slot = await Cluster.GetSlotAsync(name);
+        var from = await Cluster.GetPrimaryAsync(slot);
         var before = await Cluster.CountTryAgainAsync();
         var lease = await locks.Mutex(name).AcquireAsync(LongWait);
-        var waiting = OutsideOfTheFlow.RunAsync(() => other.Mutex(name).AcquireAsync(LongWait).AsTask());
+        var waiting = SeparateAsyncFlow.RunAsync(() => other.Mutex(name).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
 
         // The lock key has moved but its queue hasn't, and a release needs both.
@@ -139,8 +139,8 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await migration.MoveKeysAsync();
         await migration.FinishAsync();
 
-        (await releasing.WithPatience()).ShouldBeTrue();
-        await using var next = await waiting.WithPatience();
+        (await releasing.WithTestTimeout()).ShouldBeTrue();
+        await using var next = await waiting.WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
@@ -153,10 +153,10 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await using var locks = topology.Open();
         await using var other = topology.Open();
         var name = NewName();
-        var slot = await Cluster.SlotOfAsync(name);
-        var from = await Cluster.PrimaryOfAsync(slot);
+        var slot = await Cluster.GetSlotAsync(name);
+        var from = await Cluster.GetPrimaryAsync(slot);
         var lease = await Lock(locks).AcquireAsync(LongWait);
-        var waiting = OutsideOfTheFlow.RunAsync(() => Lock(other).AcquireAsync(LongWait).AsTask());
+        var waiting = SeparateAsyncFlow.RunAsync(() => Lock(other).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
         var queueEntry = (await from.CliAsync("ZRANGE", $"locks:{{{name}}}:queue", "0", "0")).Texts.ShouldHaveSingleItem();
 
@@ -168,8 +168,8 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await migration.MoveKeysAsync();
         await migration.FinishAsync();
 
-        (await releasing.WithPatience()).ShouldBeTrue();
-        await using var next = await waiting.WithPatience();
+        (await releasing.WithTestTimeout()).ShouldBeTrue();
+        await using var next = await waiting.WithTestTimeout();
         next.LeaseId.ShouldBe(queueEntry);
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
 
@@ -184,7 +184,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
     private static string NewName() => $"n{Guid.NewGuid():N}";
 
     private static Task<ILockLease?> TryAcquireAsync(RedisLockProvider locks, string name) =>
-        OutsideOfTheFlow.RunAsync(() => locks.Mutex(name).TryAcquireAsync(TimeSpan.Zero).AsTask());
+        SeparateAsyncFlow.RunAsync(() => locks.Mutex(name).TryAcquireAsync(TimeSpan.Zero).AsTask());
 
     private async Task<HashSet<RedisServer>> PrimariesAsync()
     {
@@ -204,7 +204,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         while (names.Count < 3)
         {
             var name = NewName();
-            names.TryAdd(await Cluster.PrimaryOfAsync(await Cluster.SlotOfAsync(name)), name);
+            names.TryAdd(await Cluster.GetPrimaryAsync(await Cluster.GetSlotAsync(name)), name);
         }
 
         return [.. names.Values];

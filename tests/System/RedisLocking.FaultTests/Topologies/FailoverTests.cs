@@ -49,7 +49,7 @@ public sealed class FailoverTests
         await using var locks = Topology.Open(redis.ConnectionString);
         await using var other = Topology.Open(redis.ConnectionString);
         var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(LongWait);
-        var waiting = OutsideOfTheFlow.RunAsync(() => AcquireAsync(other, "awaited"));
+        var waiting = SeparateAsyncFlow.RunAsync(() => AcquireAsync(other, "awaited"));
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other caller is waiting");
         await redis.Primary.CliAsync("WAIT", "2", "30000");
 
@@ -57,7 +57,7 @@ public sealed class FailoverTests
 
         await WaitForReconnectAsync(locks);
         (await lease.ReleaseAsync()).ShouldBeTrue();
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
@@ -68,7 +68,7 @@ public sealed class FailoverTests
         await using var locks = Topology.Open(cluster.ConnectionString);
         await using var other = Topology.Open(cluster.ConnectionString);
         var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(LongWait);
-        var primary = await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("held"));
+        var primary = await cluster.GetPrimaryAsync(await cluster.GetSlotAsync("held"));
         await primary.CliAsync("WAIT", "1", "30000");
 
         var promoted = await cluster.FailoverAsync(primary);
@@ -89,14 +89,14 @@ public sealed class FailoverTests
         await using var locks = Topology.Open(cluster.ConnectionString);
         await using var other = Topology.Open(cluster.ConnectionString);
         var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(LongWait);
-        var waiting = OutsideOfTheFlow.RunAsync(() => AcquireAsync(other, "awaited"));
+        var waiting = SeparateAsyncFlow.RunAsync(() => AcquireAsync(other, "awaited"));
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other caller is waiting");
 
-        var promoted = await cluster.SwitchOverAsync(await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("awaited")));
+        var promoted = await cluster.SwitchOverAsync(await cluster.GetPrimaryAsync(await cluster.GetSlotAsync("awaited")));
 
         await WaitForReconnectAsync(locks, await FindNameOnNodeAsync(cluster, promoted));
         (await lease.ReleaseAsync()).ShouldBeTrue();
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
@@ -129,7 +129,7 @@ public sealed class FailoverTests
     // Waits until the provider has reconnected, because a release is unconfirmed if its connection fails before the reply.
     private static async Task WaitForReconnectAsync(RedisLockProvider locks, string probe = "probe")
     {
-        await using var lease = await OutsideOfTheFlow.RunAsync(() => AcquireAsync(locks, probe));
+        await using var lease = await SeparateAsyncFlow.RunAsync(() => AcquireAsync(locks, probe));
     }
 
     private static async Task<string> FindNameOnNodeAsync(RedisCluster cluster, RedisServer node)
@@ -137,7 +137,7 @@ public sealed class FailoverTests
         for (var number = 0; ; number++)
         {
             var name = $"probe-{number}";
-            if (await cluster.PrimaryOfAsync(await cluster.SlotOfAsync(name)) == node)
+            if (await cluster.GetPrimaryAsync(await cluster.GetSlotAsync(name)) == node)
                 return name;
         }
     }
@@ -151,7 +151,7 @@ public sealed class FailoverTests
             {
                 try
                 {
-                    wasGranted = await OutsideOfTheFlow.RunAsync(() => locks.Mutex(name).TryAcquireAsync(TimeSpan.Zero).AsTask()) is not null;
+                    wasGranted = await SeparateAsyncFlow.RunAsync(() => locks.Mutex(name).TryAcquireAsync(TimeSpan.Zero).AsTask()) is not null;
                     return true;
                 }
                 catch (LockUnavailableException)

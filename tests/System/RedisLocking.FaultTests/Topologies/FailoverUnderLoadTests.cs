@@ -23,13 +23,13 @@ public sealed class FailoverUnderLoadTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(() => clients.Grants > 50, "locks are granted");
 
         if (primaryDies)
-            await redis.WatchCloselyAsync();
-        var promoting = redis.SeePromotionAsync();
+            await redis.EnableFastFailoverAsync();
+        var promoting = redis.ObservePromotionAsync();
         if (primaryDies)
             await redis.Primary.KillAsync();
         else
             await redis.Sentinels[0].CliAsync("SENTINEL", "FAILOVER", RedisWithSentinels.ServiceName);
-        var (promoted, promotedAt) = await promoting.WithPatience();
+        var (promoted, promotedAt) = await promoting.WithTestTimeout();
         var first = Stopwatch.GetElapsedTime(promotedAt, await FirstGrantAsync(promoted).WaitAsync(MaxRecoveryTime));
 
         var before = clients.Grants;

@@ -43,7 +43,7 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
         var tokens = new List<FencingToken>();
         var gate = new Lock();
 
-        await Task.WhenAll(TakeAsync(One), TakeAsync(Other)).WithPatience();
+        await Task.WhenAll(TakeAsync(One), TakeAsync(Other)).WithTestTimeout();
 
         tokens.Count.ShouldBe(40);
         tokens.ShouldBe(tokens.Order());
@@ -69,7 +69,7 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
 
         await lease.ReleaseAsync();
 
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
@@ -94,7 +94,7 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
         await first.ReleaseAsync();
         await second!.ReleaseAsync();
 
-        await using var writer = await writing.WithPatience();
+        await using var writer = await writing.WithTestTimeout();
         (await TryAcquireAsync(One.ReadLock(_name))).ShouldBeNull();
     }
 
@@ -122,7 +122,7 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
             "the other process waits for the last one");
         await held.ReleaseAsync();
 
-        await using var all = await waiting.WithPatience();
+        await using var all = await waiting.WithTestTimeout();
         all.Parts.Count.ShouldBe(names.Length);
         (await TryAcquireAsync(One.Mutex(names[0]))).ShouldBeNull();
     }
@@ -153,12 +153,12 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
         listed.Order(StringComparer.Ordinal).ShouldBe(names);
 
         (await Other.Administration.ForceReleaseAsync(names[0])).ShouldNotBeNull();
-        await leases[0].Lost.CancelledAsync();
+        await leases[0].Lost.WaitForCancellationAsync();
         foreach (var lease in leases)
             await lease.DisposeAsync();
     }
 
-    protected static Task<ILockLease?> TryAcquireAsync(IDistributedLock distributedLock) => OutsideOfTheFlow.RunAsync(() => distributedLock.TryAcquireAsync(TimeSpan.Zero).AsTask());
+    protected static Task<ILockLease?> TryAcquireAsync(IDistributedLock distributedLock) => SeparateAsyncFlow.RunAsync(() => distributedLock.TryAcquireAsync(TimeSpan.Zero).AsTask());
 
-    protected static Task<ILockLease> WaitAsync(IDistributedLock distributedLock) => OutsideOfTheFlow.RunAsync(() => distributedLock.AcquireAsync(LongWait).AsTask());
+    protected static Task<ILockLease> WaitAsync(IDistributedLock distributedLock) => SeparateAsyncFlow.RunAsync(() => distributedLock.AcquireAsync(LongWait).AsTask());
 }

@@ -43,7 +43,7 @@ internal sealed class LoopingClients : IAsyncDisposable
     public async Task StopAsync()
     {
         await _stop.CancelAsync();
-        await _running.WithPatience();
+        await _running.WithTestTimeout();
         foreach (var (name, tokens) in _tokens)
             tokens.Zip(tokens.Skip(1)).ShouldAllBe(pair => pair.First < pair.Second, $"the tokens of {name} increase in acquisition order");
     }

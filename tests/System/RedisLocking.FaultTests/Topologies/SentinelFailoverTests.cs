@@ -20,7 +20,7 @@ public sealed class SentinelFailoverTests
 
         lease.ThrowIfLost();
         (await lease.ReleaseAsync()).ShouldBeTrue();
-        await using var next = await OutsideOfTheFlow.RunAsync(() => locks.Mutex("held").AcquireAsync(LongWait).AsTask());
+        await using var next = await SeparateAsyncFlow.RunAsync(() => locks.Mutex("held").AcquireAsync(LongWait).AsTask());
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
@@ -31,14 +31,14 @@ public sealed class SentinelFailoverTests
         await using var locks = Topology.Open(redis.SentinelConnectionString);
         await using var other = Topology.Open(redis.SentinelConnectionString);
         var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(LongWait);
-        var waiting = OutsideOfTheFlow.RunAsync(() => other.Mutex("awaited").AcquireAsync(LongWait).AsTask());
+        var waiting = SeparateAsyncFlow.RunAsync(() => other.Mutex("awaited").AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other caller is waiting");
         await redis.Primary.CliAsync("WAIT", "2", "30000");
 
         await redis.FailoverAsync();
         (await lease.ReleaseAsync()).ShouldBeTrue();
 
-        await using var next = await waiting.WithPatience();
+        await using var next = await waiting.WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
@@ -53,9 +53,9 @@ public sealed class SentinelFailoverTests
 
         await redis.FailoverAsync(async () => lease = await locks.Mutex("forgotten", new LeaseOptions { Ttl = TimeSpan.FromSeconds(20) }).AcquireAsync(LongWait));
 
-        await using var next = await OutsideOfTheFlow.RunAsync(() => other.Mutex("forgotten").AcquireAsync(LongWait).AsTask());
+        await using var next = await SeparateAsyncFlow.RunAsync(() => other.Mutex("forgotten").AcquireAsync(LongWait).AsTask());
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
-        await lease.Lost.CancelledAsync();
+        await lease.Lost.WaitForCancellationAsync();
         (await lease.ReleaseAsync()).ShouldBeFalse();
         next.ThrowIfLost();
     }
@@ -73,11 +73,11 @@ public sealed class SentinelFailoverTests
 
         await redis.FailoverAsync(async () => unreplicated = await session.Mutex("forgotten").AcquireAsync(LongWait));
 
-        await unreplicated.Lost.CancelledAsync();
+        await unreplicated.Lost.WaitForCancellationAsync();
         replicated.ThrowIfLost();
         session.Lost.IsCancellationRequested.ShouldBeFalse();
-        (await OutsideOfTheFlow.RunAsync(() => other.Mutex("kept").TryAcquireAsync().AsTask())).ShouldBeNull();
-        await using var next = await OutsideOfTheFlow.RunAsync(() => other.Mutex("forgotten").AcquireAsync(LongWait).AsTask());
+        (await SeparateAsyncFlow.RunAsync(() => other.Mutex("kept").TryAcquireAsync().AsTask())).ShouldBeNull();
+        await using var next = await SeparateAsyncFlow.RunAsync(() => other.Mutex("forgotten").AcquireAsync(LongWait).AsTask());
         next.FencingToken.ShouldBeGreaterThan(unreplicated.FencingToken);
         (await session.CloseAsync()).ShouldBeTrue();
         next.ThrowIfLost();
@@ -93,7 +93,7 @@ public sealed class SentinelFailoverTests
         var previous = redis.Primary;
 
         await redis.SwitchOverAsync();
-        await using var next = await OutsideOfTheFlow.RunAsync(() => GrantedOnAsync(locks, redis.Primary));
+        await using var next = await SeparateAsyncFlow.RunAsync(() => GrantedOnAsync(locks, redis.Primary));
 
         (await previous.CliAsync("EXISTS", $"locks:{{{next.Name}}}")).Number.ShouldBe(0);
         lease.ThrowIfLost();

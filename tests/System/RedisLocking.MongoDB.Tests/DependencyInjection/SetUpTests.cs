@@ -11,7 +11,7 @@ namespace RedisLocking.MongoDB.Tests.DependencyInjection;
 public sealed class SetUpTests(MongoFixture mongo)
 {
     [Fact]
-    public async Task The_store_has_the_answers_in_any_order_of_the_registrations()
+    public async Task MongoAnswerStore_is_the_response_store_in_any_registration_order()
     {
         var database = mongo.NewDatabase();
         await using var before = new ServiceCollection().AddMongoFencing(_ => database).AddInMemoryLocking().BuildServiceProvider();
@@ -22,7 +22,7 @@ public sealed class SetUpTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task Servers_that_start_at_once_create_the_collections_with_their_TTL_indexes()
+    public async Task Concurrent_startups_create_the_collections_with_their_TTL_indexes()
     {
         var database = mongo.NewDatabase();
 
@@ -38,16 +38,16 @@ public sealed class SetUpTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task A_missing_database_stops_the_start() =>
+    public async Task Startup_fails_without_a_registered_database() =>
         (await StartAsync(database: null).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("found no IMongoDatabase");
 
     [Fact]
-    public async Task A_server_without_transactions_stops_the_start() =>
+    public async Task Startup_fails_on_a_server_without_transactions() =>
         (await StartAsync(mongo.NewDatabase(mongo.ConnectToStandalone())).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("--replSet");
 
     // The driver allows a transaction to start until it has discovered that the server is standalone.
     [Fact]
-    public async Task A_guard_on_a_server_without_transactions_names_the_remedy_and_nothing_is_written()
+    public async Task Guard_on_a_server_without_transactions_reports_the_remedy_and_writes_nothing()
     {
         await using var network = TcpProxy.Start(mongo.StandalonePort);
         network.HoldReplies();

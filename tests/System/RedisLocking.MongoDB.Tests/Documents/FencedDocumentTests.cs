@@ -18,7 +18,7 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_lease_updates_until_a_later_one_has_and_a_twin_of_that_is_refused(bool isUpsert)
+    public async Task Document_accepts_a_lease_until_a_newer_one_writes_and_rejects_a_duplicate_token(bool isUpsert)
     {
         await _products.InsertOneAsync(new Product(1, 10));
         var (first, options) = (new TestLease(Lock, 5), isUpsert ? Upsert : null);
@@ -34,7 +34,7 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task No_match_is_not_a_refusal_and_does_not_hide_one()
+    public async Task Missing_match_is_not_a_rejection_and_does_not_hide_one()
     {
         var (earlier, later) = (new TestLease(Lock, 5), new TestLease(Lock, 6));
         (await SellAsync(later)).MatchedCount.ShouldBe(0);
@@ -48,7 +48,7 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task No_earlier_holder_writes_after_a_fenced_read()
+    public async Task Previous_holder_cannot_write_after_a_fenced_read()
     {
         await _products.InsertOneAsync(new Product(1, 10));
         var earlier = new TestLease(Lock, 5);
@@ -60,7 +60,7 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task Upserts_at_once_make_one_document_that_the_latest_holder_wrote_last()
+    public async Task Concurrent_upserts_create_one_document_with_the_write_of_the_newest_holder()
     {
         var failures = await Task.WhenAll(Enumerable.Range(1, 8).Select(token => Record.ExceptionAsync(() =>
             _products.UpdateFencedAsync(
@@ -71,7 +71,7 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task Each_lock_has_its_own_token_in_a_document()
+    public async Task Document_stores_a_separate_token_for_each_lock()
     {
         await _products.InsertOneAsync(new Product(1, 10));
         await SellAsync(new TestLease("a", 100));
@@ -85,7 +85,7 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task A_pipeline_is_fenced_and_the_update_of_the_caller_is_not_changed()
+    public async Task Pipeline_update_is_fenced_and_the_original_update_is_not_modified()
     {
         await _products.InsertOneAsync(new Product(1, 10));
         var restock = BsonDocument.Parse("{ $set: { Stock: 20 } }");
@@ -101,7 +101,7 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task Writes_wait_for_a_majority_whatever_the_client_is_set_to()
+    public async Task Writes_wait_for_a_majority_regardless_of_the_client_settings()
     {
         var concerns = new List<string?>();
         var client = mongo.Connect(configure: settings =>

@@ -16,7 +16,7 @@ public sealed class UnfenceableDocumentTests(MongoFixture mongo)
     [InlineData("{ _id: { $in: [1, 2] } }")]
     [InlineData("{ _id: /a/ }")]
     [InlineData("{ $or: [{ _id: 1 }, { _id: 2 }] }")]
-    public async Task A_filter_that_allows_several_documents_is_refused(string filter) =>
+    public async Task Filter_that_allows_multiple_documents_is_rejected(string filter) =>
         (await Should.ThrowAsync<ArgumentException>(() => UpsertAsync<BsonDocument>(filter))).Message.ShouldContain("_id");
 
     [Theory]
@@ -24,7 +24,7 @@ public sealed class UnfenceableDocumentTests(MongoFixture mongo)
     [InlineData("{ _id: { $eq: 1 } }")]
     [InlineData("{ _id: { shop: 1, order: 2 } }")]
     [InlineData("{ $and: [{ open: true }, { _id: 'a' }] }")]
-    public async Task A_filter_that_names_one_id_is_fenced(string filter)
+    public async Task Filter_that_specifies_a_single_ID_is_fenced(string filter)
     {
         await UpsertAsync<BsonDocument>(filter, token: 6);
 
@@ -32,7 +32,7 @@ public sealed class UnfenceableDocumentTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task A_class_that_could_not_be_read_afterwards_is_refused()
+    public async Task Class_that_cannot_deserialize_the_fence_field_is_rejected()
     {
         (await Should.ThrowAsync<InvalidOperationException>(() => UpsertAsync<Strict>()))
             .Message.ShouldContain("as Strict. Give that class [BsonIgnoreExtraElements]");
@@ -42,7 +42,7 @@ public sealed class UnfenceableDocumentTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task A_class_with_a_place_for_the_fence_is_read()
+    public async Task Class_with_a_member_for_the_fence_field_can_be_read()
     {
         await UpsertAsync<WithMember>(token: 5);
         await UpsertAsync<WithExtraElements>(token: 6);

@@ -25,7 +25,7 @@ public sealed class MongoFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _servers.Add(_replicaSet = await MongoServer.StartReplicaSetAsync(checksUsers: true));
+        _servers.Add(_replicaSet = await MongoServer.StartReplicaSetAsync(requiresAuthentication: true));
         _servers.Add(_standalone = await MongoServer.StartStandaloneAsync());
         await CreateUserAsync(Connect(user: null), "root", "root");
         await CreateUserAsync(Connect("root"), "shop", "readWriteAnyDatabase");

@@ -12,7 +12,7 @@ public sealed class DoomedTransactionTests(MongoFixture mongo)
 
     [Theory]
     [MemberData(nameof(Failures))]
-    public async Task Later_writes_and_the_commit_fail(string failure, bool hasWrittenBefore)
+    public async Task Writes_and_the_commit_fail_after_a_failed_guard(string failure, bool hasWrittenBefore)
     {
         var shop = await CreateAsync();
         using var session = await shop.BeginAsync();
@@ -30,7 +30,7 @@ public sealed class DoomedTransactionTests(MongoFixture mongo)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task WithTransaction_fails_at_once_and_the_session_works_again(bool writesAfterwards)
+    public async Task WithTransaction_does_not_retry_a_doomed_transaction_and_the_session_can_be_reused(bool writesAfterwards)
     {
         var shop = await CreateAsync();
         using var session = await mongo.Client.StartSessionAsync();
@@ -53,7 +53,7 @@ public sealed class DoomedTransactionTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task A_guard_that_never_reached_the_server_dooms_the_transaction_too()
+    public async Task Guard_that_never_reached_the_server_also_dooms_the_transaction()
     {
         var direct = await CreateAsync();
         await using var network = TcpProxy.Start(mongo.ReplicaSetPort);
@@ -76,7 +76,7 @@ public sealed class DoomedTransactionTests(MongoFixture mongo)
     {
         var shop = await Shop.CreateAsync(mongo);
         await shop.WriteAsync(new TestLease(Shop.Order, 6));
-        await shop.Answers.BeginAsync(Shop.Order, new(6), new byte[] { 1 }, TimeSpan.FromDays(1));
+        await shop.ResponseStore.BeginAsync(Shop.Order, new(6), new byte[] { 1 }, TimeSpan.FromDays(1));
         return shop;
     }
 
@@ -86,7 +86,7 @@ public sealed class DoomedTransactionTests(MongoFixture mongo)
         "lost" => shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 7) { IsLost = true }).ShouldThrowAsync<LockLostException>(),
         "cancelled" => Assert.ThrowsAnyAsync<OperationCanceledException>(
             () => shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 7), new CancellationToken(canceled: true))),
-        "answer refused" => shop.Answers.KeepAsync(session, new(Shop.Order, new(5), new byte[] { 1 }, new byte[] { 2 }, TimeSpan.FromDays(1)))
+        "answer refused" => shop.ResponseStore.KeepAsync(session, new(Shop.Order, new(5), new byte[] { 1 }, new byte[] { 2 }, TimeSpan.FromDays(1)))
             .ShouldThrowAsync<LockLostException>(),
         _ => shop.Through(mongo.Connect()).Fence.GuardAsync(session, new TestLease(Shop.Order, 7)).ShouldThrowAsync<ArgumentException>(),
     };

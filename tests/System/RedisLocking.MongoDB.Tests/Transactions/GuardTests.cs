@@ -8,7 +8,7 @@ namespace RedisLocking.MongoDB.Tests.Transactions;
 public sealed class GuardTests(MongoFixture mongo)
 {
     [Fact]
-    public async Task A_lease_writes_until_a_later_one_has_written()
+    public async Task Lease_can_write_until_a_newer_one_has_written()
     {
         var shop = await Shop.CreateAsync(mongo);
         var (first, second) = (new TestLease(Shop.Order, 9_007_199_254_740_990), new TestLease(Shop.Order, 9_007_199_254_740_991));
@@ -22,7 +22,7 @@ public sealed class GuardTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task Another_lease_with_the_same_token_is_refused()
+    public async Task Same_token_from_another_lease_is_rejected()
     {
         var shop = await Shop.CreateAsync(mongo);
         await shop.WriteAsync(new TestLease(Shop.Order, 5, "$first"));
@@ -31,7 +31,7 @@ public sealed class GuardTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task Names_that_look_alike_are_different_locks()
+    public async Task Similar_lock_names_have_separate_fences()
     {
         var shop = await Shop.CreateAsync(mongo);
         string[] names = ["anna", "Anna", "anna ", "ánna", "anna\0", "anna\0b", "$token", "$$ROOT", "a.b", new('x', LockName.MaxBytes)];
@@ -44,7 +44,7 @@ public sealed class GuardTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task Several_locks_pass_all_or_none()
+    public async Task Lease_of_multiple_locks_is_recorded_for_all_of_them_or_for_none()
     {
         var shop = await Shop.CreateAsync(mongo);
         await shop.WriteAsync(new TestLease("b", 6));
@@ -58,7 +58,7 @@ public sealed class GuardTests(MongoFixture mongo)
 
     // The guard of a lease that has already written stores the same token, but must still lock the document.
     [Fact]
-    public async Task Two_transactions_of_one_lease_do_not_overlap_and_do_not_abort_each_other()
+    public async Task Two_transactions_of_one_lease_neither_overlap_nor_abort_each_other()
     {
         var shop = await Shop.CreateAsync(mongo);
         var lease = new TestLease(Shop.Order, 5);
@@ -74,7 +74,7 @@ public sealed class GuardTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task A_transaction_that_read_before_an_earlier_commit_runs_again()
+    public async Task Transaction_that_read_before_a_previous_commit_is_retried()
     {
         var shop = await Shop.CreateAsync(mongo);
         var seen = new List<long>();
@@ -91,20 +91,20 @@ public sealed class GuardTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task Holders_that_all_run_at_once_commit_in_the_order_of_their_tokens()
+    public async Task Concurrent_holders_commit_in_the_order_of_their_tokens()
     {
         var shop = await Shop.CreateAsync(mongo);
 
         await Task.WhenAll(Enumerable.Range(1, 8).Select(async token =>
         {
             var lease = new TestLease(Shop.Order, token);
-            var refusal = await Record.ExceptionAsync(() => shop.InTransactionAsync(async session =>
+            var rejection = await Record.ExceptionAsync(() => shop.InTransactionAsync(async session =>
             {
                 await shop.Fence.GuardAsync(session, lease);
                 var place = await shop.Writes.CountDocumentsAsync(session, "{}");
                 await shop.Writes.InsertOneAsync(session, new BsonDocument { { "token", (long)token }, { "place", place } });
             }));
-            refusal?.ShouldBeOfType<LockLostException>();
+            rejection?.ShouldBeOfType<LockLostException>();
         }));
 
         var writes = await shop.Writes.Find("{}").Sort("{ token: 1 }").ToListAsync();
@@ -113,22 +113,22 @@ public sealed class GuardTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task A_raised_token_refuses_the_former_holder_and_is_never_lowered()
+    public async Task RaiseAsync_rejects_the_previous_holder_and_never_lowers_the_token()
     {
         var shop = await Shop.CreateAsync(mongo);
-        var former = new TestLease(Shop.Order, 5);
-        using var open = await shop.BeginAsync(former);
+        var previous = new TestLease(Shop.Order, 5);
+        using var open = await shop.BeginAsync(previous);
 
-        await shop.Fence.RaiseAsync(Shop.Order, new(6)).WithPatience();
+        await shop.Fence.RaiseAsync(Shop.Order, new(6)).WithTestTimeout();
         await shop.Fence.RaiseAsync(Shop.Order, new(4));
 
         await open.CommitTransactionAsync().ShouldThrowAsync<MongoCommandException>();
-        await shop.WriteAsync(former).ShouldThrowAsync<LockLostException>();
+        await shop.WriteAsync(previous).ShouldThrowAsync<LockLostException>();
         await shop.WriteAsync(new TestLease(Shop.Order, 7));
     }
 
     [Fact]
-    public async Task A_session_without_a_transaction_is_refused()
+    public async Task Guard_throws_for_a_session_without_a_transaction()
     {
         var shop = await Shop.CreateAsync(mongo);
         using var session = await mongo.Client.StartSessionAsync();
@@ -141,6 +141,6 @@ public sealed class GuardTests(MongoFixture mongo)
     [InlineData("")]
     [InlineData("system.users")]
     [InlineData("a$b")]
-    public void A_bad_name_of_a_collection_is_refused(string name) =>
+    public void Invalid_collection_name_throws(string name) =>
         Should.Throw<ArgumentException>(() => new MongoFence(mongo.NewDatabase(), name)).ParamName.ShouldBe("collection");
 }

@@ -8,16 +8,16 @@ namespace RedisLocking.MongoDB.Tests.Transactions;
 public sealed class PausedHolderTests(MongoFixture mongo)
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
-    private static readonly byte[] Request = [1], Answer = [2];
+    private static readonly byte[] Request = [1], Response = [2];
 
     [Fact]
-    public async Task The_next_holder_aborts_the_open_transaction()
+    public async Task Next_holder_aborts_the_open_transaction_of_a_paused_holder()
     {
         var shop = await Shop.CreateAsync(mongo);
         using var paused = await shop.BeginAsync(new TestLease(Shop.Order, 5));
         var next = shop.Through(mongo.Connect());
 
-        await next.Fence.EnsureCollectionsAsync().WithPatience();
+        await next.Fence.EnsureCollectionsAsync().WithTestTimeout();
         await next.WriteAsync(new TestLease(Shop.Order, 6));
 
         await paused.CommitTransactionAsync().ShouldThrowAsync<MongoCommandException>();
@@ -25,15 +25,15 @@ public sealed class PausedHolderTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task The_next_request_aborts_the_transaction_of_an_uncommitted_answer()
+    public async Task Duplicate_request_aborts_the_transaction_of_an_uncommitted_response()
     {
         var shop = await Shop.CreateAsync(mongo);
-        await shop.Answers.BeginAsync(Shop.Order, new(5), Request, Day);
+        await shop.ResponseStore.BeginAsync(Shop.Order, new(5), Request, Day);
         using var paused = await shop.BeginAsync();
         await shop.RecordAsync(paused, 5);
-        await shop.Answers.KeepAsync(paused, new(Shop.Order, new(5), Request, Answer, Day));
+        await shop.ResponseStore.KeepAsync(paused, new(Shop.Order, new(5), Request, Response, Day));
 
-        var record = await shop.Through(mongo.Connect()).Answers.BeginAsync(Shop.Order, new(6), Request, Day).WithPatience();
+        var record = await shop.Through(mongo.Connect()).ResponseStore.BeginAsync(Shop.Order, new(6), Request, Day).WithTestTimeout();
 
         (record.Token.Value, record.Answer.HasValue).ShouldBe((6, false));
         await paused.CommitTransactionAsync().ShouldThrowAsync<MongoCommandException>();
@@ -41,7 +41,7 @@ public sealed class PausedHolderTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task An_earlier_holder_neither_aborts_a_later_one_nor_hides_it_by_retrying()
+    public async Task Retries_of_an_older_holder_neither_abort_nor_hide_a_newer_holder()
     {
         var shop = await Shop.CreateAsync(mongo);
         using var paused = await shop.BeginAsync(new TestLease(Shop.Order, 6));
@@ -60,7 +60,7 @@ public sealed class PausedHolderTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task A_later_transaction_of_a_former_holders_session_is_left_alone()
+    public async Task Later_transaction_in_the_session_of_a_previous_holder_is_not_aborted()
     {
         var shop = await Shop.CreateAsync(mongo);
         using var reused = await shop.BeginAsync(new TestLease(Shop.Order, 4));
@@ -76,7 +76,7 @@ public sealed class PausedHolderTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task A_holder_with_another_database_user_waits_for_the_end_of_the_transaction()
+    public async Task Holder_with_another_database_user_waits_until_the_transaction_ends()
     {
         var shop = await Shop.CreateAsync(mongo);
         using var paused = await shop.BeginAsync(new TestLease(Shop.Order, 5));

@@ -14,14 +14,14 @@ internal sealed class Shop(IMongoDatabase database)
 
     public MongoFence Fence { get; } = new(database);
 
-    public MongoAnswerStore Answers { get; } = new(database);
+    public MongoAnswerStore ResponseStore { get; } = new(database);
 
     public IMongoCollection<BsonDocument> Writes { get; } = database.GetCollection<BsonDocument>("writes");
 
     public static async Task<Shop> CreateAsync(MongoFixture mongo)
     {
         var shop = new Shop(mongo.NewDatabase());
-        await Task.WhenAll(shop.Fence.EnsureCollectionsAsync(), shop.Answers.EnsureCollectionsAsync(), shop.Database.CreateCollectionAsync("writes"));
+        await Task.WhenAll(shop.Fence.EnsureCollectionsAsync(), shop.ResponseStore.EnsureCollectionsAsync(), shop.Database.CreateCollectionAsync("writes"));
         return shop;
     }
 
@@ -51,7 +51,7 @@ internal sealed class Shop(IMongoDatabase database)
         {
             await work(open);
             return true;
-        }).WithPatience();
+        }).WithTestTimeout();
     }
 
     public Task WriteAsync(ILockLease lease) => InTransactionAsync(async session =>

@@ -71,7 +71,7 @@ internal sealed class EditorPage : IAsyncDisposable
         // The page stops sending heartbeats after a 410, which might have arrived before this call.
         var before = _heartbeats.Count;
         await Eventually.BecomesTrueAsync(
-            () => _heartbeats.Count >= before + count || _heartbeats.Contains(410), "the heartbeats have completed", Patience.ForWork);
+            () => _heartbeats.Count >= before + count || _heartbeats.Contains(410), "the heartbeats have completed", TestTimeouts.LongOperation);
         _heartbeats.ShouldNotContain(410);
         _heartbeats.Skip(before).ShouldAllBe(status => status == 204);
     }

@@ -22,7 +22,7 @@ public sealed class OfflineConcurrencyTests(RedisServerFixture redis) : PatternT
         var foo = await HoldingFlow.StartAsync(() => LocksA.Mutex("Foo").AcquireAsync(TimeSpan.Zero));
         var bar = await HoldingFlow.StartAsync(() => LocksB.Mutex("Bar").AcquireAsync(TimeSpan.Zero));
 
-        (await Task.WhenAll(EditAsync(foo, LocksA.Mutex("Bar")), EditAsync(bar, LocksB.Mutex("Foo"))).WithPatience())
+        (await Task.WhenAll(EditAsync(foo, LocksA.Mutex("Bar")), EditAsync(bar, LocksB.Mutex("Foo"))).WithTestTimeout())
             .ShouldBe([true, false], ignoreOrder: true);
 
         static async Task<bool> EditAsync(HoldingFlow<ILockLease> flow, IDistributedLock other)

@@ -37,7 +37,7 @@ internal sealed partial class ApiProcess : IAsyncDisposable
         ];
         var start = new ProcessStartInfo("/bin/sh", command) { RedirectStandardInput = true, RedirectStandardOutput = true };
         var api = new ApiProcess(Process.Start(start)!);
-        api.Http.BaseAddress = await api.ReadAddressAsync().WithPatience();
+        api.Http.BaseAddress = await api.ReadAddressAsync().WithTestTimeout();
         _ = api.DrainAsync();
         return api;
     }
@@ -51,7 +51,7 @@ internal sealed partial class ApiProcess : IAsyncDisposable
     {
         IsKilled = true;
         _process.Kill();
-        await _process.WaitForExitAsync().WithPatience();
+        await _process.WaitForExitAsync().WithTestTimeout();
     }
 
     public async ValueTask DisposeAsync()

@@ -44,12 +44,12 @@ public sealed class DeletedLockTests(RedisServerFixture redis)
         await using var b = Start(useFence);
 
         var late = a.RegisterAsync("Ada");
-        await _hasChecked.Task.WithPatience();
+        await _hasChecked.Task.WithTestTimeout();
         (await redis.Server.CliAsync("DEL", $"{_keySpace}:locks:{{register:ada}}")).Number.ShouldBe(1);
         using var other = await b.RegisterAsync("Ada");
         _mayStore.SetResult();
 
-        using var response = await late.WithPatience();
+        using var response = await late.WithTestTimeout();
         return (response.StatusCode, other.StatusCode, (await b.RowsAsync("Ada")).Count);
     }
 

@@ -71,7 +71,7 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
             a.Resume();
         }
 
-        return (await paused.WithPatience(), other);
+        return (await paused.WithTestTimeout(), other);
     }
 
     private Task<ApiProcess> StartAsync(bool useFence, string name, string thinkTime) => ApiProcess.StartAsync<RegisterUser>(new Dictionary<string, string>

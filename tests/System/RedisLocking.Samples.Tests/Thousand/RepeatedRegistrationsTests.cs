@@ -66,7 +66,7 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         await Eventually.BecomesTrueAsync(async () => (await _database.UsersAsync()).Count == 1, "the user is stored");
 
         await first.KillAsync();
-        await Should.ThrowAsync<HttpRequestException>(() => lost.WithPatience());
+        await Should.ThrowAsync<HttpRequestException>(() => lost.WithTestTimeout());
 
         HttpResponseMessage response = null!;
         await Eventually.BecomesTrueAsync(

@@ -13,7 +13,7 @@ internal sealed class SentinelFailover(RedisWithSentinels redis) : CampaignFault
     {
         var failed = redis.Primary;
         await redis.FailoverAsync();
-        await redis.ReviveAsync(failed);
+        await redis.RestartAsReplicaAsync(failed);
         return failed.Endpoint;
     }
 }
@@ -29,7 +29,7 @@ internal sealed class SentinelSwitchOver(RedisWithSentinels redis) : CampaignFau
     {
         var previous = redis.Primary;
         await redis.SwitchOverAsync();
-        await Eventually.BecomesTrueAsync(() => previous.IsAsync("slave"), "the previous primary is a replica");
+        await Eventually.BecomesTrueAsync(() => previous.HasRoleAsync("slave"), "the previous primary is a replica");
         return previous.Endpoint;
     }
 }
@@ -45,10 +45,10 @@ internal sealed class ClusterFailover(RedisCluster cluster) : CampaignFault
 
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var primary = await cluster.PrimaryOfAsync(random.Next(RedisCluster.Slots));
+        var primary = await cluster.GetPrimaryAsync(random.Next(RedisCluster.Slots));
         await cluster.FailoverAsync(primary);
         await primary.RestartAsync();
-        await Eventually.BecomesTrueAsync(() => primary.IsAsync("slave"), "the previous primary is a replica");
+        await Eventually.BecomesTrueAsync(() => primary.HasRoleAsync("slave"), "the previous primary is a replica");
         return primary.Endpoint;
     }
 }
@@ -68,15 +68,15 @@ internal sealed class ClusterTakeover(RedisCluster cluster) : CampaignFault
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
         var primary = await environment.Servers.GetPrimaryAsync(CampaignEnvironment.LockNames[random.Next(CampaignEnvironment.LockNames.Length)]);
-        var replica = await cluster.ReplicaOfAsync(primary);
+        var replica = await cluster.GetReplicaAsync(primary);
         await replica.CliAsync("CONFIG", "SET", "masterauth", "cut off");
         await replica.CliAsync("CLIENT", "KILL", "TYPE", "master");
         await Task.Delay(RandomDuration(random, 200, 1500));
 
-        await cluster.FailoverAsync(primary, atOnce: true);
+        await cluster.FailoverAsync(primary, immediate: true);
         await replica.CliAsync("CONFIG", "SET", "masterauth", "");
         await primary.RestartAsync();
-        await Eventually.BecomesTrueAsync(() => primary.IsAsync("slave"), "the previous primary is a replica");
+        await Eventually.BecomesTrueAsync(() => primary.HasRoleAsync("slave"), "the previous primary is a replica");
         return primary.Endpoint;
     }
 }
@@ -88,9 +88,9 @@ internal sealed class ClusterSwitchOver(RedisCluster cluster) : CampaignFault
 
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var primary = await cluster.PrimaryOfAsync(random.Next(RedisCluster.Slots));
+        var primary = await cluster.GetPrimaryAsync(random.Next(RedisCluster.Slots));
         await cluster.SwitchOverAsync(primary);
-        await Eventually.BecomesTrueAsync(() => primary.IsAsync("slave"), "the previous primary is a replica");
+        await Eventually.BecomesTrueAsync(() => primary.HasRoleAsync("slave"), "the previous primary is a replica");
         return primary.Endpoint;
     }
 }
@@ -104,8 +104,8 @@ internal sealed class MovedSlot(RedisCluster cluster) : CampaignFault
     {
         var name = CampaignEnvironment.LockNames[random.Next(CampaignEnvironment.LockNames.Length)];
         var other = random.Next(2);
-        var slot = await cluster.SlotOfAsync(name);
-        var from = await cluster.PrimaryOfAsync(slot);
+        var slot = await cluster.GetSlotAsync(name);
+        var from = await cluster.GetPrimaryAsync(slot);
         var others = (await environment.Servers.GetPrimariesAsync()).Where(node => node != from).ToList();
         await cluster.MigrateSlotAsync(slot, others[other]);
         return $"slot {slot}";

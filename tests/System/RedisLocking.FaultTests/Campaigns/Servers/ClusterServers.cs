@@ -27,12 +27,12 @@ internal sealed class ClusterServers : CampaignServers
 
     public override bool HasRestartHoldOff { get; }
 
-    public static async Task<CampaignServers> StartAsync() => new ClusterServers(await RedisCluster.StartFailingOverAsync(), isGuarded: false);
+    public static async Task<CampaignServers> StartAsync() => new ClusterServers(await RedisCluster.StartWithAutomaticFailoverAsync(), isGuarded: false);
 
     /// <summary>
     /// Starts a cluster whose workers set <c>ReplicaAcks</c> and <c>RestartHoldOff</c>, so no server fault is allowed to produce two holders.
     /// </summary>
-    public static async Task<CampaignServers> GuardedAsync() => new ClusterServers(await RedisCluster.StartFailingOverAsync(), isGuarded: true);
+    public static async Task<CampaignServers> GuardedAsync() => new ClusterServers(await RedisCluster.StartWithAutomaticFailoverAsync(), isGuarded: true);
 
     public override WorkerAccess Connect() => new(_cluster.ConnectionString) { IsHeldOff = HasRestartHoldOff, ReplicaAcks = HasRestartHoldOff ? 1 : 0 };
 
@@ -48,7 +48,7 @@ internal sealed class ClusterServers : CampaignServers
         return primaries;
     }
 
-    public override async Task<RedisServer> GetPrimaryAsync(string key) => await _cluster.PrimaryOfAsync(await _cluster.SlotOfAsync(key));
+    public override async Task<RedisServer> GetPrimaryAsync(string key) => await _cluster.GetPrimaryAsync(await _cluster.GetSlotAsync(key));
 
     public override ValueTask DisposeAsync() => _cluster.DisposeAsync();
 }

@@ -10,17 +10,17 @@ namespace RedisLocking.FaultTests.Campaigns.Servers;
 /// </summary>
 internal sealed class GuardedPair : CampaignServers
 {
-    private readonly RedisBehindOneName _redis;
+    private readonly SingleEndpointRedis _redis;
     private RedisServer _primary, _replica;
 
-    private GuardedPair(RedisBehindOneName redis)
+    private GuardedPair(SingleEndpointRedis redis)
     {
         _redis = redis;
-        _primary = redis.Former;
-        _replica = redis.Next;
+        _primary = redis.InitialPrimary;
+        _replica = redis.InitialReplica;
     }
 
-    public override IReadOnlyList<RedisServer> All => [_redis.Former, _redis.Next];
+    public override IReadOnlyList<RedisServer> All => [_redis.InitialPrimary, _redis.InitialReplica];
 
     public override IReadOnlyList<CampaignFault> Faults =>
     [
@@ -33,12 +33,12 @@ internal sealed class GuardedPair : CampaignServers
 
     public static async Task<CampaignServers> StartAsync()
     {
-        var servers = new GuardedPair(await RedisBehindOneName.StartAsync());
+        var servers = new GuardedPair(await SingleEndpointRedis.StartAsync());
         await using var first = new RedisLockProvider(new RedisLockOptions
         {
             ConnectionString = servers._primary.ConnectionString,
             RestartHoldOff = TimeSpan.FromMinutes(1),
-            OperationDeadline = Patience.ForCall,
+            OperationDeadline = TestTimeouts.ServerCall,
         });
         await first.InitializeAsync();
         return servers;
@@ -52,7 +52,7 @@ internal sealed class GuardedPair : CampaignServers
     {
         if (!_replica.IsRunning)
             await _replica.RestartAsync();
-        await RedisBehindOneName.FollowAsync(_replica, _primary);
+        await SingleEndpointRedis.FollowAsync(_replica, _primary);
     }
 
     public override WorkerAccess Connect() => new(_redis.Name.Endpoint) { IsHeldOff = true };
@@ -74,7 +74,7 @@ internal sealed class GuardedPair : CampaignServers
     private async Task FailbackAsync()
     {
         _redis.Name.HoldRequests();
-        await RedisBehindOneName.FollowAsync(_primary, _replica);
+        await SingleEndpointRedis.FollowAsync(_primary, _replica);
         await _primary.CliAsync("REPLICAOF", "NO", "ONE");
         _redis.Name.PassRequests();
     }

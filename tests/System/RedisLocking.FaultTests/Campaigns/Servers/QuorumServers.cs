@@ -26,7 +26,7 @@ internal sealed class QuorumServers : CampaignServers
         await using var first = new RedisQuorumLockProvider(new RedisLockOptions
         {
             Quorum = [.. servers._servers.Select(server => server.ConnectionString)],
-            OperationDeadline = Patience.ForCall,
+            OperationDeadline = TestTimeouts.ServerCall,
         });
         await first.InitializeAsync();
         return servers;

@@ -19,7 +19,7 @@ internal sealed class ServersWithSentinels : CampaignServers
     public static async Task<CampaignServers> StartAsync()
     {
         var redis = await RedisWithSentinels.StartAsync();
-        await redis.WatchCloselyAsync();
+        await redis.EnableFastFailoverAsync();
         return new ServersWithSentinels(redis);
     }
 

@@ -131,7 +131,7 @@ internal sealed class CampaignWorker : IAsyncDisposable
         _isStopping = true;
         _exitedAt ??= Clock.Now;
         await _process.KillAsync();
-        await _reading.WithPatience();
+        await _reading.WithTestTimeout();
     }
 
     /// <summary>Makes the worker finish its pending work, and waits until it exits.</summary>

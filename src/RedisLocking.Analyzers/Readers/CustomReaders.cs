@@ -1,0 +1,42 @@
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using RedisLocking.Analyzers.Places;
+using RedisLocking.Analyzers.Projects;
+
+namespace RedisLocking.Analyzers.Readers;
+
+/// <summary>
+/// Finds application code that reads the attributes, with or without <c>[ReadsLockAttributes]</c>. The run-time checks follow the same rules.
+/// </summary>
+internal sealed class CustomReaders(AnalyzedProject project, LockingTypes types)
+{
+    private readonly Lazy<AttributePlaces> _declared = new(() =>
+        project.Libraries.Select(library => library.Assembly).Prepend(project.Assembly)
+            .SelectMany(types.GetDeclaredPlaces)
+            .Aggregate(AttributePlaces.None, (all, places) => all | places));
+
+    public bool MightRead(AttributeKind attribute, Place place)
+    {
+        // Application code that acquires the locks itself doesn't start fenced transactions. Only IMessageLocks does that.
+        if (attribute is AttributeKind.Fenced)
+            return place.Kinds.HasFlag(AttributePlaces.Messages) && (_declared.Value.HasFlag(AttributePlaces.Messages) || UsesMessageLocks());
+
+        var isDeclared = (_declared.Value & place.Kinds) != AttributePlaces.None;
+        if (isDeclared || InspectsType($"{attribute}Attribute") || (attribute is AttributeKind.Locked && MightLock(place)))
+            return true;
+
+        // A library's code can't be analyzed, but code that implements the attributes needs one of these types.
+        return project.Libraries.Any(library => library.UsesAny("ILockProvider", "IDistributedLock"));
+    }
+
+    private bool MightLock(Place place) =>
+        (place == Place.Request && (InspectsType("ILockedRequest") || project.Names.Has("LockingBehavior", "LockingStreamBehavior")))
+        || (place.Kinds.HasFlag(AttributePlaces.Messages) && UsesMessageLocks());
+
+    private bool UsesMessageLocks() => project.Names.Has("IMessageLocks") || project.Libraries.Any(library => library.UsesAny("IMessageLocks"));
+
+    // Matches uses that inspect the type, such as GetMetadata<T>(), typeof(T) or 'is T'.
+    private bool InspectsType(string type) =>
+        project.Names.Find(type).Any(name =>
+            SourceNames.Qualified(name).Parent
+                is not (AttributeSyntax or ObjectCreationExpressionSyntax or BaseTypeSyntax or ExplicitInterfaceSpecifierSyntax));
+}

@@ -1,0 +1,72 @@
+using System.Collections.Immutable;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace RedisLocking.Analyzers.Templates;
+
+/// <summary>Represents a constant template in the source code, with its location.</summary>
+internal readonly record struct TemplateLiteral(string Text, Location Location)
+{
+    /// <summary>Gets whether the template is an idempotency <c>Key</c>. Clients can send a key that the handler doesn't read.</summary>
+    public bool IsKey { get; init; }
+
+    /// <summary>Returns the templates in the arguments of <c>new LockedAttribute(…)</c>, <c>RequireLock(…)</c> or <c>LockTemplate.Parse(…)</c>.</summary>
+    public static IEnumerable<TemplateLiteral> FindAll(ImmutableArray<IArgumentOperation> arguments) =>
+        arguments
+            .Where(argument => argument.Parameter is { Name: "templates" or "template" or "text" })
+            .SelectMany(argument => GetElements(argument.Value))
+            .Where(value => value.ConstantValue is { HasValue: true, Value: string })
+            .Select(value => new TemplateLiteral((string)value.ConstantValue.Value!, value.Syntax.GetLocation()));
+
+    /// <summary>
+    /// Returns the templates of a <c>[Locked(…)]</c> attribute. If the attribute is in a different file than <paramref name="fallbackLocation"/>, that
+    /// location is used instead.
+    /// </summary>
+    public static IEnumerable<TemplateLiteral> FindAll(AttributeData locked, Location fallbackLocation, CancellationToken cancellationToken)
+    {
+        if (locked.ConstructorArguments is not [{ Kind: TypedConstantKind.Array, IsNull: false, Values: var values }])
+            yield break;
+
+        var written = (locked.ApplicationSyntaxReference?.GetSyntax(cancellationToken) as AttributeSyntax)?.ArgumentList?.Arguments
+            .Where(argument => argument.NameEquals is null)
+            .ToList();
+        for (var index = 0; index < values.Length; index++)
+        {
+            if (values[index].Value is not string text)
+                continue;
+            var location = written?.Count == values.Length ? written[index].Expression.GetLocation() : fallbackLocation;
+            yield return new TemplateLiteral(text, location.SourceTree == fallbackLocation.SourceTree ? location : fallbackLocation);
+        }
+    }
+
+    /// <summary>Returns the template if the operation sets <c>Key</c> of an <c>IdempotentAttribute</c> or an <c>IdempotencyPolicy</c>.</summary>
+    public static IEnumerable<TemplateLiteral> FindKey(IOperation operation) =>
+        operation is ISimpleAssignmentOperation { Target: IPropertyReferenceOperation { Property.Name: "Key" } key } set
+        && set.Value.ConstantValue.Value is string text
+        && key.Property.ContainingType.ToDisplayString() is "RedisLocking.IdempotentAttribute" or "RedisLocking.IdempotencyPolicy"
+            ? [new TemplateLiteral(text, set.Value.Syntax.GetLocation()) { IsKey = true }]
+            : [];
+
+    /// <summary>
+    /// Returns the value of an attribute's named argument, such as <c>Key</c>. If the attribute is in a different file than
+    /// <paramref name="fallbackLocation"/>, that location is used instead.
+    /// </summary>
+    public static IEnumerable<TemplateLiteral> FindAll(AttributeData? attribute, string setting, Location fallbackLocation, CancellationToken cancellationToken)
+    {
+        if (attribute?.NamedArguments.FirstOrDefault(argument => argument.Key == setting).Value.Value is not string text)
+            return [];
+        var written = (attribute.ApplicationSyntaxReference?.GetSyntax(cancellationToken) as AttributeSyntax)?.ArgumentList?.Arguments
+            .FirstOrDefault(argument => argument.NameEquals?.Name.Identifier.ValueText == setting)?.Expression;
+        var location = written is not null && written.SyntaxTree == fallbackLocation.SourceTree ? written.GetLocation() : fallbackLocation;
+        return [new TemplateLiteral(text, location) { IsKey = setting is "Key" }];
+    }
+
+    private static IEnumerable<IOperation> GetElements(IOperation value) => value switch
+    {
+        IArrayCreationOperation { Initializer: { } initializer } => initializer.ElementValues.SelectMany(GetElements),
+        ICollectionExpressionOperation collection => collection.Elements.SelectMany(GetElements),
+        IConversionOperation { IsImplicit: true } conversion => GetElements(conversion.Operand),
+        _ => [value],
+    };
+}

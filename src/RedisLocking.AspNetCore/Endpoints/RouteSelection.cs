@@ -1,0 +1,84 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Routing.Patterns;
+
+namespace RedisLocking.AspNetCore.Endpoints;
+
+/// <summary>
+/// Represents a <c>ForRoute</c> call, and applies conventions to the selected routes of a builder. Every endpoint of that builder has this object as
+/// metadata, so that the selection can be validated at startup.
+/// </summary>
+internal sealed class RouteSelection(IEndpointConventionBuilder innerBuilder, IEnumerable<RoutePattern> routes) : IEndpointConventionBuilder
+{
+    private readonly List<Action<EndpointBuilder>> _conventions = [];
+
+    public IEndpointConventionBuilder InnerBuilder => innerBuilder;
+
+    public HashSet<string> Routes { get; } = new(routes.Select(FormatRoute), StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Gets the metadata that the conventions of all <c>ForRoute</c> calls have added to the endpoint.</summary>
+    public static IEnumerable<object> GetAddedMetadata(Endpoint endpoint) => endpoint.Metadata.GetOrderedMetadata<AppliedConvention>().SelectMany(static applied => applied.Added);
+
+    /// <summary>Determines whether a convention of any <c>ForRoute</c> call was applied to the endpoint.</summary>
+    public static bool IsSelected(Endpoint endpoint) => endpoint.Metadata.GetMetadata<AppliedConvention>() is not null;
+
+    /// <summary>
+    /// Formats a route for comparison, without constraints and optional parameters. In a conventional route, the controller and action parameters are
+    /// replaced by their values.
+    /// </summary>
+    public static string FormatRoute(RoutePattern route)
+    {
+        var segments = route.PathSegments.Where(static segment => segment.Parts is not [RoutePatternParameterPart { IsOptional: true }]);
+        return $"/{string.Join('/', segments.Select(segment => string.Concat(segment.Parts.Select(FormatPart))))}";
+
+        string FormatPart(RoutePatternPart part) => part switch
+        {
+            RoutePatternParameterPart parameter => route.RequiredValues.GetValueOrDefault(parameter.Name) as string ?? $"{{{parameter.Name}}}",
+            RoutePatternSeparatorPart separator => separator.Content,
+            _ => ((RoutePatternLiteralPart)part).Content,
+        };
+    }
+
+    public bool Matches(Endpoint endpoint) => endpoint is RouteEndpoint routed && Routes.Contains(FormatRoute(routed.RoutePattern));
+
+    public void Add(Action<EndpointBuilder> convention) => innerBuilder.Add(ForSelectedRoutes(convention));
+
+    public void Finally(Action<EndpointBuilder> finallyConvention) => innerBuilder.Finally(ForSelectedRoutes(finallyConvention));
+
+    /// <summary>Applies the conventions to an endpoint that is already built, unless they were applied while it was built.</summary>
+    public Endpoint ApplyConventions(Endpoint endpoint, IServiceProvider services)
+    {
+        if (endpoint.RequestDelegate is null || endpoint.Metadata.GetOrderedMetadata<AppliedConvention>().Any(applied => applied.Selection == this))
+            return endpoint;
+
+        var pattern = (endpoint as RouteEndpoint)?.RoutePattern ?? RoutePatternFactory.Parse("");
+        var builder = new RouteEndpointBuilder(endpoint.RequestDelegate, pattern, order: 0)
+        {
+            ApplicationServices = services,
+            DisplayName = endpoint.DisplayName,
+        };
+        _conventions.ForEach(convention => convention(builder));
+        return endpoint.With(builder.Build().RequestDelegate, [.. builder.Metadata]);
+    }
+
+    private Action<EndpointBuilder> ForSelectedRoutes(Action<EndpointBuilder> convention)
+    {
+        ArgumentNullException.ThrowIfNull(convention);
+        _conventions.Add(ApplyAndMark);
+        return endpoint =>
+        {
+            if (endpoint is RouteEndpointBuilder routed && Routes.Contains(FormatRoute(routed.RoutePattern)))
+                ApplyAndMark(endpoint);
+        };
+
+        void ApplyAndMark(EndpointBuilder endpoint)
+        {
+            var originalCount = endpoint.Metadata.Count;
+            convention(endpoint);
+            endpoint.Metadata.Add(new AppliedConvention(this, [.. endpoint.Metadata.Skip(originalCount)]));
+        }
+    }
+
+    private sealed record AppliedConvention(RouteSelection Selection, object[] Added);
+}

@@ -1,0 +1,110 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Http;
+using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.Requests;
+using RedisLocking.AspNetCore.Values;
+
+namespace RedisLocking.AspNetCore.Frameworks;
+
+/// <summary>
+/// Acts as the first and the last FastEndpoints pre-processor. Both check the bound request, because the application's pre-processors can change it.
+/// The last one also records that the handler of an idempotent request starts.
+/// </summary>
+[SuppressMessage("Performance", "CA1852", Justification = "The proxy derives from it.")]
+internal class FastEndpointsPreProcessor : DispatchProxy
+{
+    [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)]
+    private static readonly Type? PreProcessorInterface = Type.GetType("FastEndpoints.IGlobalPreProcessor, FastEndpoints");
+
+    private bool _isLast;
+
+    /// <summary>Adds the pre-processors. Returns the endpoint unchanged under Native AOT, or if this version of FastEndpoints isn't supported.</summary>
+    public static Endpoint AddTo(Endpoint endpoint, FastEndpoint fastEndpoint)
+    {
+        if (!RuntimeFeature.IsDynamicCodeSupported || PreProcessorInterface is null)
+            return endpoint;
+        if (fastEndpoint.PreProcessors is not { } processors || endpoint.RequestDelegate is not { } run)
+            return endpoint;
+
+        if (!processors.OfType<FastEndpointsPreProcessor>().Any())
+        {
+            processors.Insert(0, Create(PreProcessorInterface, typeof(FastEndpointsPreProcessor)));
+            var last = (FastEndpointsPreProcessor)Create(PreProcessorInterface, typeof(FastEndpointsPreProcessor));
+            last._isLast = true;
+            processors.Add(last);
+        }
+
+        var stopsAtFailures = fastEndpoint.StopsAtFailures;
+        var hasRequestClassLock = endpoint.Metadata.GetMetadata<RequestClassLockMetadata>() is not null;
+        return endpoint.With(context => RunAsync(context, run, new RequestState(stopsAtFailures, hasRequestClassLock)), new ArgumentCheckMetadata());
+    }
+
+    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+    {
+        var context = (HttpContext)FastEndpoint.GetProperty(args![0], "HttpContext")!;
+        var request = FastEndpoint.GetProperty(args[0], "Request");
+        if (context.Features.Get<RequestState>() is not { } state)
+            return Task.CompletedTask;
+
+        // FastEndpoints also calls the pre-processors for a request that it's about to reject.
+        if (!_isLast)
+        {
+            var hasFailures = FastEndpoint.GetProperty(args[0], "ValidationFailures") is ICollection { Count: > 0 };
+            state.IsInvalid = hasFailures && (request is null || state.StopsAtFailures);
+        }
+
+        var skipsCheck = _isLast ? state.IsInvalid || context.Response.HasStarted : state is { IsInvalid: true, HasRequestClassLock: true };
+        return skipsCheck ? Task.CompletedTask : CheckAsync(context, state, request);
+    }
+
+    // Only an exception prevents later pre-processors from running. A post-processor can swallow it, so the response is stored separately.
+    private static async Task RunAsync(HttpContext context, RequestDelegate run, RequestState state)
+    {
+        context.Features.Set(state);
+        try
+        {
+            await run(context).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (state.Response is not null)
+        {
+            // The response is written below.
+        }
+        finally
+        {
+            context.Features.Set<RequestState>(null);
+        }
+
+        if (state.Response is { } response && !context.Response.HasStarted)
+            await response.ExecuteAsync(context).ConfigureAwait(false);
+    }
+
+    private async Task CheckAsync(HttpContext context, RequestState state, object? request)
+    {
+        var rejection = await LockedRequest.CheckAsync(context, new BoundArguments { Owner = request }).ConfigureAwait(false);
+        state.StopIfRejected(rejection);
+        if (!_isLast)
+            return;
+
+        var canStart = await HandlerStart.BeginAsync(context).ConfigureAwait(false);
+        if (!canStart)
+            state.StopIfRejected(Results.Empty);
+    }
+
+    private sealed record RequestState(bool StopsAtFailures, bool HasRequestClassLock)
+    {
+        public bool IsInvalid { get; set; }
+
+        public IResult? Response { get; private set; }
+
+        public void StopIfRejected(IResult? response)
+        {
+            Response = response;
+            if (response is not null)
+                throw new OperationCanceledException("RedisLocking rejected the request before its handler ran.");
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using System.Text.Json;
+using Microsoft.Net.Http.Headers;
+
+namespace RedisLocking.AspNetCore.Idempotency;
+
+/// <summary>
+/// Detects a response that is incomplete even though the endpoint returned normally. ASP.NET Core swallows the cancellation of a result, and an error
+/// handler might swallow its exception.
+/// </summary>
+internal static class TruncationDetector
+{
+    /// <param name="response">The captured response.</param>
+    /// <param name="length">The content length that the endpoint declared, if any.</param>
+    /// <param name="canceledBeforeStart">Whether the request was already canceled when the response started.</param>
+    /// <param name="canceled">Whether the request was canceled at any time.</param>
+    public static bool IsTruncated(StoredResponse response, long? length, bool canceledBeforeStart, bool canceled)
+    {
+        if (response.Body is not { } body || !StoredResponse.HasBody(response.Status))
+            return false;
+        if (length is not null)
+            return body.Length < length;
+
+        var format = GetFormat(response);
+        if (format is "JSON" && ContentCodings.Decode(response)?.Body is { } json)
+            return json.IsEmpty ? canceled : IsIncompleteJson(json.Span);
+
+        // ASP.NET Core ignores the cancellation token when it writes strings, views, and XML.
+        var ignoresCancellation = format is null or "PLAIN" or "HTML" or "XML";
+        return canceled && !(canceledBeforeStart && ignoresCancellation);
+    }
+
+    private static string? GetFormat(StoredResponse response) =>
+        MediaTypeHeaderValue.TryParse(response.FindHeader(HeaderNames.ContentType), out var type)
+            ? (type.Suffix.Value ?? type.SubType.Value)?.ToUpperInvariant()
+            : null;
+
+    private static bool IsIncompleteJson(ReadOnlySpan<byte> json)
+    {
+        var options = new JsonReaderOptions { AllowMultipleValues = true, MaxDepth = int.MaxValue };
+        var reader = new Utf8JsonReader(json, isFinalBlock: false, new JsonReaderState(options));
+        try
+        {
+            while (reader.Read())
+            {
+                if (!reader.TrySkip())
+                    return true;
+            }
+
+            return false;
+        }
+        catch (JsonException)
+        {
+            return false; // The body isn't JSON, despite its content type.
+        }
+    }
+}

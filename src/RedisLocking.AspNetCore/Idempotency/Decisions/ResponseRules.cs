@@ -1,0 +1,61 @@
+using RedisLocking.AspNetCore.Diagnostics;
+
+namespace RedisLocking.AspNetCore.Idempotency;
+
+/// <summary>Decides whether a response is stored, and what is then sent and reported. The methods have no side effects.</summary>
+internal static class ResponseRules
+{
+    /// <summary>Returns whether the response is final. A final response is stored, and prevents a duplicate request from running.</summary>
+    public static bool ShouldStore(ResponseState state, IdempotencyPolicy policy, StoredResponse response) => state switch
+    {
+        // Only the outcome of the transaction determines whether the work is done.
+        { Stage: ResponseStage.Suppressed or ResponseStage.Committing } => false,
+
+        // Middleware can still change the representation of a committed response.
+        { Copy: DataCopy.FencedResponse } => response is { IsSuccess: true, Body: not null },
+        { Copy: DataCopy.FencedStatus } => response.IsSuccess,
+
+        // A success or redirect that bypassed the handler comes from middleware or a filter, which might have done the work instead.
+        { Stage: ResponseStage.BeforeHandler or ResponseStage.CommittedBeforeHandler } =>
+            state.Reason is DiscardReason.None && response.IsSuccess && policy.ShouldStore(response.Status),
+
+        // A failure after the endpoint's own commit must not replace the committed response.
+        _ when policy.AtMostOnce => state.Copy is DataCopy.None || policy.ShouldStore(response.Status),
+        _ => state.Reason is DiscardReason.None && policy.ShouldStore(response.Status),
+    };
+
+    /// <summary>
+    /// Returns whether a fenced transaction writes the response. If middleware retries the endpoint after a failed commit, the new transaction writes
+    /// it.
+    /// </summary>
+    public static bool ShouldStoreInTransaction(ResponseState state, IdempotencyPolicy policy, StoredResponse response) =>
+        ShouldStore(state.Stage is ResponseStage.Committing ? new ResponseState(ResponseStage.InHandler, state.Reason, DataCopy.None) : state, policy, response);
+
+    /// <summary>Determines what is sent, counted, and logged after the attempt to store the response.</summary>
+    public static Delivery GetDelivery(ResponseState state, IdempotencyPolicy policy, RunOutcome outcome)
+    {
+        var isFinal = outcome.Reply is not StoreReply.NotAttempted;
+        var isStoredSeparately = isFinal && state.Copy is DataCopy.None;
+        var reply = outcome switch
+        {
+            { IsAborted: true } or { IsForwarded: true, IsStopped: true } => ClientResponse.Abort,
+            { IsForwarded: true } => ClientResponse.Nothing,
+            { Response: null } or { Reply: StoreReply.Rejected } => ClientResponse.Unavailable,
+            { Response.Body: null } => isFinal ? ClientResponse.Gone : ClientResponse.Unavailable,
+            { Response.IsSuccess: true, IsInnermost: true } when isStoredSeparately => ClientResponse.WithdrawableResponse,
+            _ => ClientResponse.EndpointResponse,
+        };
+        var (result, problem) = outcome switch
+        {
+            { Response: null } when state.Reason is DiscardReason.Outage => (IdempotencyResults.Unavailable, ResponseProblem.Outage),
+            { Response: null } when outcome.IsLost || state.IsSuppressed => (IdempotencyResults.Lost, ResponseProblem.Outdated),
+            { Response: null } => (IdempotencyResults.Executed, ResponseProblem.Aborted),
+            { Reply: StoreReply.Rejected } => (IdempotencyResults.Lost, ResponseProblem.Outdated),
+            _ => (IdempotencyResults.Executed, reply is ClientResponse.Gone or ClientResponse.Unavailable ? ResponseProblem.Truncated : ResponseProblem.None),
+        };
+
+        // With AtMostOnce, the work never runs twice, regardless of where the response is stored.
+        var isStoredAfterCommit = isStoredSeparately && outcome.HasMessageCommitted && !policy.AtMostOnce;
+        return new Delivery(reply, result, problem, AwaitsRelease: !isFinal, IsStoredAfterCommit: isStoredAfterCommit);
+    }
+}

@@ -1,0 +1,142 @@
+using Microsoft.AspNetCore.Http;
+
+namespace RedisLocking.AspNetCore.Idempotency;
+
+/// <summary>Represents the response of a running request. The middleware stores it, and the endpoint can store it earlier together with its data.</summary>
+internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPolicy policy, IdempotentRequest request, RecordAddress record, ILockLease lease)
+{
+    private StoredResponse? _inTransaction;
+
+    public IdempotencyPolicy Policy => policy;
+
+    public string Caller => request.Caller;
+
+    /// <summary>Gets the lease on the request's idempotency key.</summary>
+    public ILockLease Lease => lease;
+
+    /// <inheritdoc cref="Idempotency.PendingRelease"/>
+    public PendingRelease? PendingRelease { get; set; }
+
+    public ResponseState State { get; private set; }
+
+    /// <summary>Gets the exception that caused <see cref="DiscardReason.Outage"/>, for logging.</summary>
+    public LockUnavailableException? Outage { get; private set; }
+
+    /// <summary>
+    /// Gets the placeholder that a fenced transaction contains until the response is available. If the transaction is committed too early, the
+    /// placeholder prevents a duplicate request from running.
+    /// </summary>
+    public AnswerToKeep OutcomeUnknown => CreateRecord(StoredResponse.OutcomeUnknown);
+
+    /// <summary>Returns the request's pending response, or null if the request has no key or is rendering an error page.</summary>
+    public static PendingResponse? Find(HttpContext context) =>
+        IdempotentEndpoint.IsErrorPage(context) ? null : context.Features.Get<IdempotencyFeature>()?.Response;
+
+    /// <summary>Records that the handler is about to run. Returns false if the handler must not run.</summary>
+    public async ValueTask<bool> BeginHandlerAsync()
+    {
+        if (policy.AtMostOnce && State.Stage is ResponseStage.BeforeHandler)
+            await RecordStartAsync().ConfigureAwait(false);
+
+        State = State.BeginHandler();
+        return !State.IsSuppressed;
+    }
+
+    /// <summary>Prepares for a fenced transaction. Returns false if the transaction must not begin.</summary>
+    /// <remarks>
+    /// <c>AtMostOnce</c> writes its record on another connection. Inside the transaction, that write would deadlock in a single-writer database.
+    /// </remarks>
+    public ValueTask<bool> BeginTransactionAsync() => policy.AtMostOnce ? BeginHandlerAsync() : new(!State.IsSuppressed);
+
+    /// <param name="outage">The store failure, or null if a newer request has started or a lock was lost.</param>
+    public void Suppress(LockUnavailableException? outage)
+    {
+        State = State.Suppress(outage is null ? DiscardReason.Outdated : DiscardReason.Outage);
+        Outage = outage;
+    }
+
+    /// <summary>Discards the response so that a retry can run, unless the policy forbids it.</summary>
+    public void Discard() => State = State.Discard();
+
+    /// <summary>Stores the response. Returns false if a newer request with the same key has started, whose response takes precedence.</summary>
+    public ValueTask<bool> StoreAsync(StoredResponse response)
+    {
+        var isAlreadyStored = _inTransaction is { } written && written.Serialize().SequenceEqual(response.Serialize());
+        return isAlreadyStored ? new(true) : responseStore.KeepAsync(CreateRecord(response), CancellationToken.None);
+    }
+
+    /// <summary>Returns the record that the fenced transaction writes before it commits, or null if the response isn't stored.</summary>
+    public AnswerToKeep? ForTransaction(StoredResponse response)
+    {
+        if (!ResponseRules.ShouldStoreInTransaction(State, policy, response))
+            return null;
+
+        _inTransaction = response.Body?.Length > policy.MaxAnswerBytes ? new StoredResponse(response.Status, [], Body: null) : response;
+        State = State.WriteInTransaction(hasBody: _inTransaction.Body is not null);
+        return CreateRecord(_inTransaction);
+    }
+
+    public void OnCommitted() => State = State.Commit();
+
+    /// <summary>Stores a response through the endpoint's callback, and returns a result that sends it.</summary>
+    public async Task<IResult> StoreWithDataAsync(HttpContext context, IResult result, Func<AnswerToKeep, Task> keep)
+    {
+        // The size limit is checked afterward, so that no part of an oversized response is sent.
+        var captured = CapturedResponse.Begin(context, int.MaxValue);
+        StoredResponse response;
+        try
+        {
+            await result.ExecuteAsync(context).ConfigureAwait(false);
+            response = await captured.EndAsync().ConfigureAwait(false);
+            captured.ResetStatusAndHeaders();
+        }
+        finally
+        {
+            captured.RestoreFeatures();
+        }
+
+        if (response.Body is not { } body || body.Length > policy.MaxAnswerBytes)
+        {
+            throw new InvalidOperationException(
+                "Cannot store the response with the data because it is a stream "
+                + $"or larger than {nameof(IdempotencyPolicy.MaxAnswerBytes)} ({policy.MaxAnswerBytes} bytes).");
+        }
+
+        if (policy.AtMostOnce || policy.ShouldStore(response.Status))
+        {
+            // Many results return normally when they're canceled, which leaves the response truncated.
+            context.RequestAborted.ThrowIfCancellationRequested();
+            await keep(CreateRecord(response)).ConfigureAwait(false);
+            State = State.MarkStoredByEndpoint();
+        }
+
+        return new CapturedResult(response, body);
+    }
+
+    private async Task RecordStartAsync()
+    {
+        try
+        {
+            var isRecorded = await StoreAsync(StoredResponse.OutcomeUnknown).ConfigureAwait(false);
+            if (!isRecorded)
+                Suppress(outage: null);
+        }
+        catch (LockUnavailableException outage)
+        {
+            Suppress(outage);
+        }
+    }
+
+    private AnswerToKeep CreateRecord(StoredResponse response) =>
+        record.CreateRecord(
+            response.WithoutHeaders(policy.GetExcludedHeaders(request.IsScopedToBrowser)) with { Origin = request.Origin }, lease.FencingToken, policy.KeepFor);
+
+    private sealed class CapturedResult(StoredResponse response, ReadOnlyMemory<byte> body) : IResult
+    {
+        public Task ExecuteAsync(HttpContext httpContext)
+        {
+            response.ApplyStatusAndHeaders(httpContext.Response);
+            return httpContext.Response.Body.WriteAsync(body, CancellationToken.None).AsTask();
+        }
+    }
+}

@@ -1,0 +1,19 @@
+namespace RedisLocking.AspNetCore.Idempotency;
+
+/// <summary>Identifies the endpoint and the request that produced a stored response. Responses in the legacy format have no origin.</summary>
+/// <param name="Application">See <see cref="IdempotencyOptions.Application"/>.</param>
+/// <param name="Endpoint">The name that distinguishes the endpoint from other endpoints with the same route.</param>
+/// <param name="Content">The <see cref="ContentDigest"/> of the request, in Base64.</param>
+internal sealed record ResponseOrigin(string Application, string Endpoint, string Content)
+{
+    private const string Prefix = ":origin ";
+
+    /// <summary>Encodes the origin as the name of a header without a value, because versions that don't support origins skip such a header.</summary>
+    public string ToHeaderName() => $"{Prefix}{Uri.EscapeDataString(Application)} {Uri.EscapeDataString(Endpoint)} {Content}";
+
+    /// <summary>Decodes an origin, or returns null for an ordinary header.</summary>
+    public static ResponseOrigin? FromHeaderName(string name) =>
+        name.StartsWith(Prefix, StringComparison.Ordinal) && name.Split(' ') is [_, var application, var endpoint, var content]
+            ? new(Uri.UnescapeDataString(application), Uri.UnescapeDataString(endpoint), content)
+            : null;
+}

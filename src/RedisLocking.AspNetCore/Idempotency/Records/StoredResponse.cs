@@ -1,0 +1,123 @@
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
+
+namespace RedisLocking.AspNetCore.Idempotency;
+
+/// <summary>Represents a stored response. It's serialized as the format version, status, headers, and body.</summary>
+/// <param name="Status">The status code.</param>
+/// <param name="Headers">The headers that the endpoint has set.</param>
+/// <param name="Body">The body, or null if the response was too large to store, was a stream, or was truncated.</param>
+internal sealed record StoredResponse(int Status, IReadOnlyList<KeyValuePair<string, StringValues>> Headers, ReadOnlyMemory<byte>? Body)
+{
+    private const byte Version = 1;
+    private const int EstimatedHeaderBytes = 256;
+
+    /// <summary>The name of the header that marks a replayed response.</summary>
+    public const string ReplayHeader = "Idempotent-Replayed";
+
+    /// <summary>A placeholder for the response of a handler that has started and must not run again. Older versions also return 410 for it.</summary>
+    public static readonly StoredResponse OutcomeUnknown = new(Status: 0, [], Body: null);
+
+    public bool IsOutcomeUnknown => Status == OutcomeUnknown.Status;
+
+    /// <summary>Gets a value indicating whether the status is a success or a redirect.</summary>
+    public bool IsSuccess => Status < StatusCodes.Status400BadRequest;
+
+    public ResponseOrigin? Origin { get; init; }
+
+    public static bool HasBody(int status) =>
+        status is not (< StatusCodes.Status200OK or StatusCodes.Status204NoContent or StatusCodes.Status205ResetContent or StatusCodes.Status304NotModified);
+
+    /// <summary>Returns the value of a header, or null if the response doesn't have it.</summary>
+    public string? FindHeader(string name)
+    {
+        for (var index = 0; index < Headers.Count; index++)
+        {
+            if (Headers[index].Key.Equals(name, StringComparison.OrdinalIgnoreCase))
+                return Headers[index].Value.ToString();
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the response without the specified headers.</summary>
+    public StoredResponse WithoutHeaders(IReadOnlyCollection<string> excludedHeaders) => excludedHeaders.Any(name => FindHeader(name) is not null)
+        ? this with { Headers = [.. Headers.Where(header => !excludedHeaders.Contains(header.Key, StringComparer.OrdinalIgnoreCase))] }
+        : this;
+
+    public ReadOnlySpan<byte> Serialize()
+    {
+        using var stream = new MemoryStream(EstimatedHeaderBytes + (Body?.Length ?? 0));
+        using (var writer = new BinaryWriter(stream, Encoding.UTF8, leaveOpen: true))
+        {
+            writer.Write(Version);
+            writer.Write((ushort)Status);
+            var headers = Origin is null ? Headers : [.. Headers, new(Origin.ToHeaderName(), StringValues.Empty)];
+            writer.Write7BitEncodedInt(headers.Count);
+            foreach (var (name, values) in headers)
+            {
+                writer.Write(name);
+                writer.Write7BitEncodedInt(values.Count);
+                foreach (var value in values)
+                    writer.Write(value ?? "");
+            }
+
+            writer.Write(Body is not null);
+        }
+
+        if (Body is { } body)
+            stream.Write(body.Span);
+        return stream.GetBuffer().AsSpan(0, (int)stream.Length);
+    }
+
+    /// <exception cref="InvalidDataException">The data is truncated or has an unknown format, possibly from a later version.</exception>
+    public static StoredResponse Deserialize(byte[] bytes)
+    {
+        using var stream = new MemoryStream(bytes);
+        using var reader = new BinaryReader(stream, Encoding.UTF8);
+        try
+        {
+            if (reader.ReadByte() is var version && version != Version)
+                throw new InvalidDataException($"The stored response has format version {version}, but this process reads only version {Version}.");
+
+            var status = reader.ReadUInt16();
+            var headers = new KeyValuePair<string, StringValues>[reader.Read7BitEncodedInt()];
+            for (var index = 0; index < headers.Length; index++)
+            {
+                var name = reader.ReadString();
+                var values = new string[reader.Read7BitEncodedInt()];
+                for (var value = 0; value < values.Length; value++)
+                    values[value] = reader.ReadString();
+                headers[index] = new(name, values);
+            }
+
+            var origin = headers is [.., var last] ? ResponseOrigin.FromHeaderName(last.Key) : null;
+            var body = reader.ReadBoolean() ? bytes.AsMemory((int)stream.Position) : default(ReadOnlyMemory<byte>?);
+            return new StoredResponse(status, origin is null ? headers : headers[..^1], body) { Origin = origin };
+        }
+        catch (EndOfStreamException exception)
+        {
+            throw new InvalidDataException("The stored response is truncated.", exception);
+        }
+    }
+
+    /// <summary>Sets the status and headers of an HTTP response.</summary>
+    public void ApplyStatusAndHeaders(HttpResponse response)
+    {
+        response.StatusCode = Status;
+        foreach (var (name, values) in Headers)
+            response.Headers[name] = values;
+    }
+
+    /// <summary>Sends the body. The first response and its replays all use this method, so they have the same bytes.</summary>
+    public static async Task SendBodyAsync(HttpContext context, ReadOnlyMemory<byte> body)
+    {
+        // If there's no body, write nothing, so that the application's status code pages can still write one.
+        var response = context.Response;
+        if (body.IsEmpty || !HasBody(response.StatusCode))
+            return;
+        response.ContentLength = body.Length;
+        await response.Body.WriteAsync(body, CancellationToken.None).ConfigureAwait(false);
+    }
+}

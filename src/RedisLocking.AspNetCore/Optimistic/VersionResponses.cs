@@ -1,0 +1,48 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using RedisLocking.AspNetCore.Problems;
+using RedisLocking.Optimistic;
+
+namespace RedisLocking.AspNetCore.Optimistic;
+
+/// <summary>Writes the responses for version conflicts, invalid preconditions, and store outages.</summary>
+internal static class VersionResponses
+{
+    private const string PreconditionRequired = "https://tools.ietf.org/html/rfc6585#section-3";
+
+    public static Task WriteMissingVersionAsync(HttpContext context) => WriteProblemAsync(
+        context, StatusCodes.Status428PreconditionRequired, "A version is required",
+        "Read the entry, and send its ETag in the If-Match header.", GrpcStatusCode.FailedPrecondition, PreconditionRequired);
+
+    /// <summary>
+    /// Returns 412. If the conflict concerns a single entry, the response includes its current version as an <c>ETag</c>, although the exception
+    /// handler middleware removes that header.
+    /// </summary>
+    public static Task WriteStaleVersionAsync(HttpContext context, VersionConflictException conflict)
+    {
+        if (conflict is { Conflicts.Count: 1, Current: { } current })
+            context.Response.GetTypedHeaders().ETag = ETags.FromVersion(current.Version);
+        return WriteProblemAsync(
+            context, StatusCodes.Status412PreconditionFailed, "The entry has changed", "The entry was modified after it was read. Read it again.",
+            GrpcStatusCode.FailedPrecondition);
+    }
+
+    public static Task WriteInvalidHeaderAsync(HttpContext context, string reason) =>
+        WriteProblemAsync(context, StatusCodes.Status400BadRequest, "The If-Match header is invalid", reason, GrpcStatusCode.InvalidArgument);
+
+    public static Task WriteConflictAsync(HttpContext context) => WriteProblemAsync(
+        context, StatusCodes.Status409Conflict, "The entry has changed", "The entry was modified concurrently with this request. Try again.",
+        GrpcStatusCode.Aborted);
+
+    public static Task WriteUnavailableAsync(HttpContext context)
+    {
+        context.Response.Headers.RetryAfter = "1";
+        return WriteProblemAsync(
+            context, StatusCodes.Status503ServiceUnavailable, "The store is unavailable",
+            "It is unknown whether this request was processed. Check this before you send it again.",
+            GrpcStatusCode.Unavailable);
+    }
+
+    private static Task WriteProblemAsync(HttpContext context, int statusCode, string title, string detail, GrpcStatusCode grpcStatus, string? type = null) =>
+        ProblemResponse.WriteAsync(context, new ProblemDetails { Status = statusCode, Title = title, Detail = detail, Type = type }, grpcStatus);
+}

@@ -1,0 +1,65 @@
+using System.IO.Pipelines;
+
+namespace RedisLocking.AspNetCore.Responses;
+
+/// <summary>
+/// Delays the first flush of a small response that has no content length. That flush usually contains the whole response, which is then sent in one
+/// packet with the terminating chunk after the lock is released. This applies only to HTTP/1.1, where the terminating chunk is otherwise a separate
+/// packet. If the endpoint writes more data or doesn't complete soon, the response is streamed as it's written.
+/// </summary>
+/// <remarks>
+/// The state changes from <c>Pending</c> to <c>Done</c> once, by compare-and-swap: when the endpoint writes more data, when the timer fires, or when
+/// the response completes. In the first two cases, the data is flushed in between (<c>Sending</c>). A pipe doesn't support concurrent use, so if the
+/// timer wins, the endpoint waits a few microseconds. In Kestrel, a flush can continue after the call has returned.
+/// </remarks>
+internal sealed class DeferredFlush
+{
+    // Long enough for a busy machine to return from the endpoint, and too short to be noticeable at the start of a stream.
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(5);
+
+    private const int Pending = 0;
+    private const int Sending = 1;
+    private const int Done = 2;
+
+    private readonly PipeWriter _writer;
+    private readonly ITimer _timer;
+    private int _state;
+
+    public DeferredFlush(PipeWriter writer, TimeProvider time)
+    {
+        _writer = writer;
+        _timer = time.CreateTimer(static flush => ((DeferredFlush)flush!).TrySend(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer.Change(MaxDelay, Timeout.InfiniteTimeSpan);
+    }
+
+    public bool IsPending => Volatile.Read(ref _state) == Pending;
+
+    /// <summary>Sends the deferred data, because the endpoint is writing more.</summary>
+    public void Send()
+    {
+        if (Volatile.Read(ref _state) != Done && !TrySend())
+            End();
+    }
+
+    /// <summary>Prevents further sends. Any data that is still deferred is sent with the next flush.</summary>
+    public void End()
+    {
+        var spinWait = default(SpinWait);
+        while (Interlocked.CompareExchange(ref _state, Done, Pending) == Sending)
+            spinWait.SpinOnce(sleep1Threshold: -1);
+        _timer.Dispose();
+    }
+
+    private bool TrySend()
+    {
+        if (Interlocked.CompareExchange(ref _state, Sending, Pending) != Pending)
+            return false;
+        _ = FlushAsync();
+        Volatile.Write(ref _state, Done);
+        _timer.Dispose();
+        return true;
+    }
+
+    // If this fails, the next flush fails too, and reports it.
+    private async Task FlushAsync() => await _writer.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+}

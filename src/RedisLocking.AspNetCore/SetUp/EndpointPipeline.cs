@@ -1,0 +1,123 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Abstractions;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.Requests;
+using RedisLocking.AspNetCore.Transactions;
+using RedisLocking.AspNetCore.Values;
+using RedisLocking.Core.Attributes.SetUp;
+
+namespace RedisLocking.AspNetCore.SetUp;
+
+/// <summary>Wraps an endpoint so that it never runs without the middleware that its attributes require.</summary>
+/// <param name="services">The application's services.</param>
+/// <param name="addsMiddleware">
+/// True if middleware that hasn't run yet is run directly around the endpoint, as with <c>AddEndpointLocking</c>. If false, such a request fails.
+/// </param>
+internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddleware)
+{
+    private const string UseLockingRemedy =
+        "Call app.UseLocking() after app.UseRouting(), app.UseAuthentication() and app.UseAuthorization(), if you call them, "
+        + "and before the endpoints run (app.UseEndpoints()).";
+
+    private const string UseIdempotencyRemedy =
+        "Call app.UseIdempotency() after app.UseRouting(), app.UseAuthentication() and app.UseAuthorization(), if you call them, "
+        + "and before app.UseLocking() and the endpoints.";
+
+    public bool AddsMiddleware => addsMiddleware;
+
+    /// <summary>Returns a copy of the endpoint that runs it only inside its middleware.</summary>
+    public Endpoint Guard(Endpoint endpoint)
+    {
+        var marker = new GuardedEndpoint();
+        var marked = endpoint.With(run: null, marker);
+        var run = Wrap(marked, marked.RequestDelegate!);
+        if (marked.Metadata.GetMetadata<ActionDescriptor>() is null)
+            return marked.With(run);
+
+        return marked.With(context =>
+        {
+            context.Features.Set(marker); // Prevents the filter in ActionsWithoutEndpoints from guarding the same action again.
+            return run(context);
+        });
+    }
+
+    /// <summary>
+    /// Buffers the form of an idempotent request. Antiforgery reads the form before the idempotency middleware, which must read it again to compare
+    /// it with a duplicate request.
+    /// </summary>
+    public void BufferIdempotentForm(Endpoint endpoint, HttpRequest request)
+    {
+        if (endpoint.Metadata.GetMetadata<IdempotentAttribute>() is null || !FormBody.IsForm(request))
+            return;
+        if (services.GetService<IdempotentEndpoints>()?.Find(endpoint) is not { } idempotent)
+            return;
+
+        var mayHaveKey = idempotent.Key is not null || request.Headers.ContainsKey(KeyHeader.Name);
+        if (mayHaveKey)
+            request.EnableBuffering();
+    }
+
+    /// <summary>Finds the attributes of the endpoint whose required services aren't registered.</summary>
+    public IEnumerable<AttributeWithoutReader> FindUnregistered(Endpoint endpoint)
+    {
+        if (EffectiveLock.Find(endpoint.Metadata) is not null && services.GetService<RequestLocker>() is null)
+            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Locked, endpoint);
+        if (IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is not null && services.GetService<CallerResolver>() is null)
+            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Idempotent, endpoint);
+        if (FencedEndpoints.Includes(endpoint) && services.GetService<RequestLocker>() is null)
+            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Fenced, endpoint);
+    }
+
+    // Idempotency runs outside the lock, so that a replayed request doesn't acquire it. The transaction runs inside both.
+    private RequestDelegate Wrap(Endpoint endpoint, RequestDelegate run)
+    {
+        if (FindUnregistered(endpoint).Select(attribute => attribute.FindError(services)).OfType<string>().FirstOrDefault() is { } error)
+            return _ => throw new InvalidOperationException(error);
+
+        if (FencedEndpoints.Includes(endpoint))
+            run = services.GetRequiredService<FencedEndpoints>().Wrap(endpoint, run);
+
+        var callers = IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is null ? null : services.GetService<CallerResolver>();
+        if (callers is not null)
+            run = HandlerStart.Wrap(endpoint, PartialResponseGuard.Wrap(run));
+        if (EffectiveLock.Find(endpoint.Metadata) is { } locked && services.GetService<RequestLocker>() is not null)
+            run = WithLock(endpoint, locked, run);
+        return callers is null ? run : WithIdempotency(endpoint, callers, run);
+    }
+
+    private RequestDelegate WithLock(Endpoint endpoint, LockedAttribute locked, RequestDelegate run)
+    {
+        var runIfSkipped = CreateFailingDelegate(endpoint, $"[Locked], but the locking middleware did not run for it. {UseLockingRemedy}");
+        if (addsMiddleware)
+        {
+            var middleware = ActivatorUtilities.CreateInstance<LockingMiddleware>(services, run);
+            runIfSkipped = context => middleware.RunAsync(context, endpoint);
+        }
+
+        return context => LockingMiddleware.HasRunFor(locked, context) ? run(context) : runIfSkipped(context);
+    }
+
+    private RequestDelegate WithIdempotency(Endpoint endpoint, CallerResolver callers, RequestDelegate run)
+    {
+        var tooEarly = CreateFailingDelegate(endpoint, $"[Idempotent], but the caller was not known yet when its middleware ran. {UseIdempotencyRemedy}");
+        var runIfSkipped = CreateFailingDelegate(endpoint, $"[Idempotent], but its middleware did not run. {UseIdempotencyRemedy}");
+        if (addsMiddleware)
+        {
+            var middleware = ActivatorUtilities.CreateInstance<IdempotencyMiddleware>(services, run);
+            middleware.IsInnermost = true;
+            runIfSkipped = context => middleware.RunAsync(context, endpoint);
+        }
+
+        return context => context.Features.Get<IdempotencyFeature>() switch
+        {
+            null => runIfSkipped(context),
+            { Caller: { } caller } when caller != callers.Resolve(context) => tooEarly(context),
+            _ => run(context),
+        };
+    }
+
+    private static RequestDelegate CreateFailingDelegate(Endpoint endpoint, string problem) =>
+        _ => throw new InvalidOperationException($"The endpoint '{endpoint.DisplayName}' is {problem}");
+}

@@ -1,0 +1,101 @@
+using System.Reflection;
+using Microsoft.AspNetCore.Components.Endpoints;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Controllers;
+using Microsoft.AspNetCore.Mvc.RazorPages;
+using Microsoft.AspNetCore.Routing;
+using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Values;
+
+namespace RedisLocking.AspNetCore.SetUp;
+
+/// <summary>Validates the <c>ForRoute</c> calls against the mapped endpoints, and applies their conventions to endpoints that they missed.</summary>
+internal sealed class RouteSelectionRegistry(IServiceProvider services)
+{
+    private const int MaxListedRoutes = 50;
+
+    private readonly List<RouteSelection> _groupSelections = [];
+    private ILookup<object?, RouteSelection>? _byHandler;
+
+    /// <summary>Registers a selection on a group. It can't be found through metadata if the group has no endpoints.</summary>
+    public void AddGroupSelection(RouteSelection chosen) => _groupSelections.Add(chosen);
+
+    /// <summary>Records which pages and actions are selected. Call it before the first request.</summary>
+    public void RecordHandlers(IEnumerable<Endpoint> endpoints) =>
+        _byHandler = endpoints.SelectMany(GetSelections, static (endpoint, chosen) => (Handler: FindPageOrAction(endpoint), chosen))
+            .Where(static pair => pair.Handler is not null).ToLookup(static pair => pair.Handler, static pair => pair.chosen);
+
+    /// <summary>
+    /// Applies the conventions that missed the endpoint. Blazor runs conventions before it adds the group prefix, and the target of a fallback or
+    /// dynamic route has no route to compare.
+    /// </summary>
+    public Endpoint ApplyConventions(Endpoint endpoint)
+    {
+        var selections = endpoint is RouteEndpoint ? GetSelections(endpoint) : _byHandler?[FindPageOrAction(endpoint)] ?? [];
+        return selections.Aggregate(endpoint, (completed, chosen) => chosen.ApplyConventions(completed, services));
+    }
+
+    /// <summary>Finds selected routes that match no endpoint, and selected pages or actions that are reachable through an unprotected route.</summary>
+    public IEnumerable<string> FindErrors(List<Endpoint> endpoints) =>
+        endpoints.SelectMany(static endpoint => endpoint.Metadata.GetOrderedMetadata<RouteSelection>()).Union(_groupSelections)
+            .SelectMany(chosen => FindErrors(chosen, [.. endpoints.OfType<RouteEndpoint>().Where(endpoint => endpoint.Metadata.Contains(chosen))]))
+            .Concat(FindUnprotectedRoutes(endpoints, FindPageOrAction));
+
+    /// <summary>
+    /// Finds other selected handlers that are reachable through an unprotected route. These are only logged, because one method can serve unrelated
+    /// resources.
+    /// </summary>
+    public static IEnumerable<string> FindSharedMethods(List<Endpoint> endpoints) => FindUnprotectedRoutes(endpoints, FindHandlerMethod);
+
+    private static IEnumerable<RouteSelection> GetSelections(Endpoint endpoint) =>
+        endpoint.Metadata.GetOrderedMetadata<RouteSelection>().Where(chosen => chosen.Matches(endpoint));
+
+    private static MemberInfo? FindHandlerMethod(Endpoint endpoint) =>
+        FindPageOrAction(endpoint) is null ? FastEndpoint.Find(endpoint)?.Class ?? (MemberInfo?)endpoint.Metadata.GetMetadata<MethodInfo>() : null;
+
+    private static object? FindPageOrAction(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<PageActionDescriptor>()?.RelativePath
+        ?? endpoint.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type
+        ?? (object?)(endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { } action ? (action.ControllerTypeInfo, action.MethodInfo) : null);
+
+    private static IEnumerable<string> FindErrors(RouteSelection chosen, List<RouteEndpoint> builderEndpoints)
+    {
+        var known = builderEndpoints.Select(static endpoint => RouteSelection.FormatRoute(endpoint.RoutePattern)).Distinct(StringComparer.OrdinalIgnoreCase).ToList();
+        foreach (var route in chosen.Routes.Except(known, StringComparer.OrdinalIgnoreCase))
+        {
+            var likely = known.OrderByDescending(item => item.EndsWith(route[route.LastIndexOf('/')..], StringComparison.OrdinalIgnoreCase)).Take(MaxListedRoutes);
+            yield return $"ForRoute(\"{route}\") matches no endpoint. Specify the full route, including the group prefix. "
+                + $"Its builder has: {string.Join(", ", likely.DefaultIfEmpty("no endpoint"))}.";
+        }
+
+        var handlers = builderEndpoints.Where(chosen.Matches).Select(FindPageOrAction).OfType<object>().ToHashSet();
+        var unselected = builderEndpoints.Where(endpoint => FindPageOrAction(endpoint) is { } handler && handlers.Contains(handler) && !GetSelections(endpoint).Any());
+        foreach (var other in unselected)
+        {
+            var route = RouteSelection.FormatRoute(other.RoutePattern);
+            yield return $"ForRoute selects '{other.DisplayName}', but not its other route. Pass \"{route}\" to ForRoute too.";
+        }
+    }
+
+    // Excludes the unselected routes of a page or action on the same builder, which the method above reports.
+    private static IEnumerable<string> FindUnprotectedRoutes(List<Endpoint> endpoints, Func<Endpoint, object?> getHandler) => (
+        from endpoint in endpoints.OfType<RouteEndpoint>()
+        where endpoint.Metadata.GetMetadata<ISuppressMatchingMetadata>() is not { SuppressMatching: true }
+        group endpoint by getHandler(endpoint) into routes
+        where routes.Key is not null
+        from chosen in routes.Where(RouteSelection.IsSelected)
+        from other in routes
+        where GetSelections(other).Any() || FindPageOrAction(other) is null || !GetSelections(chosen).Any(other.Metadata.Contains)
+        from remedy in RouteSelection.GetAddedMetadata(chosen).Select(added => FindRemedy(added, other.Metadata)).OfType<string>()
+        let route = RouteSelection.FormatRoute(other.RoutePattern)
+        select $"ForRoute protects '{chosen.DisplayName}', but the route \"{route}\" reaches the same handler without protection. "
+            + $"Select that route with ForRoute on the builder that maps it, and call {remedy}.").Distinct(StringComparer.Ordinal);
+
+    private static string? FindRemedy(object added, EndpointMetadataCollection other) => added switch
+    {
+        LockedAttribute when !other.Any(static item => item is LockedAttribute or DisableLockingAttribute) => "RequireLock or DisableLocking",
+        IdempotentAttribute when !other.Any(static item => item is IdempotentAttribute or DisableIdempotencyAttribute) =>
+            "RequireIdempotency or DisableIdempotency",
+        _ => null,
+    };
+}

@@ -1,0 +1,207 @@
+using System.Runtime.ExceptionServices;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Primitives;
+using RedisLocking.Core.Attributes.Policies;
+
+namespace RedisLocking.AspNetCore.Values;
+
+/// <summary>Formats the lock names of an endpoint, first from the raw values of a request and then from its bound values.</summary>
+internal sealed class LockNameReader
+{
+    private readonly (LockTemplate Template, RequestValue[] Values)[] _templates;
+    private readonly bool _mayComeFromForm;
+    private readonly bool _isBodyChecked;
+    private readonly bool _requiresBody;
+
+    /// <exception cref="FormatException">A template is invalid, or has a placeholder that the endpoint's requests can't provide.</exception>
+    public LockNameReader(IEnumerable<string> templates, EndpointBindings bindings, ValueRules rules)
+    {
+        _templates =
+        [
+            .. from template in templates.Select(LockTemplate.Parse)
+               select (template, template.Placeholders.Select(placeholder => RequestValue.Create(template, placeholder, bindings)).ToArray()),
+        ];
+        rules.ValidateOptionalValues(Values.Select(static value => value.Placeholder));
+        Rules = rules;
+        _mayComeFromForm = Values.Any(static value => value.MayComeFromForm);
+        _isBodyChecked = Values.All(static value => value.IsChecked || !value.IsInBody);
+        _requiresBody = rules.WhenMissing is WhenValueIsMissing.Reject && Values.Any(value => value.IsInBody && !rules.IsOptional(value.Placeholder));
+        ReadsForm = Values.Any(static value => value.Placeholder.Source is "form");
+        ReadsJson = Values.Any(static value => value.Placeholder.Source is "body");
+        IsChecked = Values.Any(static value => value.IsChecked);
+    }
+
+    public IEnumerable<RequestValue> Values => _templates.SelectMany(static template => template.Values);
+
+    public ValueRules Rules { get; }
+
+    public bool ReadsForm { get; }
+
+    public bool ReadsJson { get; }
+
+    /// <summary>Whether <see cref="ApplyBoundValues"/> can check at least one value after model binding.</summary>
+    public bool IsChecked { get; }
+
+    /// <summary>Reads the raw values. The body is read only if a placeholder might come from it, and remains readable for the endpoint.</summary>
+    /// <exception cref="InvalidRequestException">The body is invalid.</exception>
+    /// <exception cref="LockTemplateValueException">A value is invalid.</exception>
+    public ValueTask<RequestValues> ReadAsync(HttpContext context, int maxBodyBytes)
+    {
+        var hasBodyPlaceholder = ReadsForm || ReadsJson;
+        if (hasBodyPlaceholder && (_requiresBody || MayHaveBody(context)))
+            return ReadWithBodyAsync(context, maxBodyBytes);
+        if (_mayComeFromForm && FormBody.IsForm(context.Request))
+            return ReadWithOptionalFormAsync(context);
+        return new ValueTask<RequestValues>(Read(context, body: default));
+    }
+
+    /// <summary>Replaces each value that differs from the bound value. Returns whether any value was replaced.</summary>
+    /// <exception cref="LockTemplateValueException">A claim has multiple values.</exception>
+    public bool ApplyBoundValues(HttpContext context, RequestValues values, BoundArguments arguments)
+    {
+        var hasChanged = false;
+        for (var template = 0; template < _templates.Length; template++)
+        {
+            var readers = _templates[template].Values;
+            var current = values.ByTemplate[template];
+            for (var index = 0; index < current.Length; index++)
+            {
+                var isInUnreadBody = current[index].ReadFailure is not null && readers[index].IsInBody && MayHaveBody(context);
+                var mayBeSent = !current[index].IsMissing || isInUnreadBody;
+                var bound = readers[index].ReadBound(context, arguments, mayBeSent);
+                hasChanged |= TryReplace(ref current[index], bound);
+            }
+        }
+
+        return hasChanged;
+    }
+
+    /// <summary>Formats the lock names from the current values.</summary>
+    /// <exception cref="InvalidRequestException">A value is missing because the body is invalid.</exception>
+    /// <exception cref="LockTemplateValueException">A value is missing or invalid.</exception>
+    public RequestNames FormatNames(RequestValues values)
+    {
+        if (FindReportableFailure(values) is { } failure)
+            ExceptionDispatchInfo.Throw(failure);
+
+        var names = new RequestNames(Rules);
+        for (var index = 0; index < _templates.Length; index++)
+            names.Add(_templates[index].Template, values.ByTemplate[index]);
+        return names;
+    }
+
+    /// <summary>Formats the lock names before model binding. Returns null if a missing or invalid value might still be provided by model binding.</summary>
+    /// <inheritdoc cref="FormatNames" path="/exception"/>
+    public RequestNames? PredictNames(RequestValues values)
+    {
+        try
+        {
+            // Some endpoints never have their values before model binding, so avoid the cost of an exception for them.
+            return NeedsBinder(values) ? null : FormatNames(values);
+        }
+        catch (LockTemplateValueException failure) when (Values.Any(value => value.IsChecked && value.Placeholder == failure.Placeholder))
+        {
+            return null;
+        }
+    }
+
+    private static bool MayHaveBody(HttpContext context) =>
+        FormBody.IsForm(context.Request)
+        || (context.Request.ContentLength != 0 && context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody is not false);
+
+    private static bool TryReplace(ref PlaceholderValue value, StringValues bound)
+    {
+        var current = value.Elements is { } elements ? new StringValues(elements) : new StringValues(value.Text);
+        if (bound.Count == 0 || bound == current)
+            return false;
+
+        var former = value.IsMissing ? bound[0] : value.Text;
+        value = new PlaceholderValue(bound[0], former, IsOtherValue: true) { Elements = bound.Count > 1 ? bound.ToArray() : null };
+        return true;
+    }
+
+    // Returns the read failure of the first value that is still unknown, or null if there's none or if such a value is treated as missing.
+    private Exception? FindReportableFailure(RequestValues values)
+    {
+        if (values.FirstReadFailure is null || Rules.NeverRejects)
+            return null;
+
+        var failure = values.ByTemplate.SelectMany(static templateValues => templateValues).FirstOrDefault(static value => value.ReadFailure is not null).ReadFailure;
+        var isAcceptedLargeBody = Rules.AcceptsAny && failure is InvalidRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge };
+        return isAcceptedLargeBody ? null : failure;
+    }
+
+    private bool NeedsBinder(RequestValues values)
+    {
+        var rejectsMissingValue = Rules.WhenMissing is WhenValueIsMissing.Reject || FindReportableFailure(values) is not null;
+        var lacksValue = Array.Exists(values.ByTemplate, static templateValues => Array.Exists(templateValues, static value => value.IsMissing));
+        if (!rejectsMissingValue || !lacksValue)
+            return false;
+
+        var missing = GetMissingValues(values).ToList();
+        return missing.Count > 0 && missing.TrueForAll(static value => value.IsChecked);
+    }
+
+    // An optional value is included only if it couldn't be read, because the request might contain it.
+    private IEnumerable<RequestValue> GetMissingValues(RequestValues values) =>
+        from pair in Values.Zip(values.ByTemplate.SelectMany(static templateValues => templateValues))
+        where pair.Second.IsMissing && (pair.Second.ReadFailure is not null || !Rules.IsOptional(pair.First.Placeholder))
+        select pair.First;
+
+    private async ValueTask<RequestValues> ReadWithBodyAsync(HttpContext context, int maxBodyBytes)
+    {
+        var body = default(RequestBody);
+        try
+        {
+            if (ReadsForm)
+                body = body with { Form = await FormBody.ReadAsync(context).ConfigureAwait(false) };
+            if (ReadsJson)
+                body = body with { Json = await JsonBody.ReadAsync(context.Request, maxBodyBytes, context.RequestAborted).ConfigureAwait(false) };
+        }
+        catch (InvalidRequestException failure) when (_isBodyChecked && (Rules.AcceptsAny || failure.StatusCode is StatusCodes.Status415UnsupportedMediaType))
+        {
+            return Read(context, body, bodyFailure: failure);
+        }
+        catch (BadHttpRequestException) when (_isBodyChecked && Rules.NeverRejects)
+        {
+            // Model binding gets the same exception, and the application handles it.
+        }
+
+        return Read(context, body);
+    }
+
+    private async ValueTask<RequestValues> ReadWithOptionalFormAsync(HttpContext context) =>
+        Read(context, new RequestBody(await FormBody.TryReadUrlEncodedAsync(context).ConfigureAwait(false), Json: null));
+
+    private RequestValues Read(HttpContext context, RequestBody body, Exception? bodyFailure = null)
+    {
+        var firstFailure = bodyFailure;
+        var all = new PlaceholderValue[_templates.Length][];
+        for (var template = 0; template < all.Length; template++)
+        {
+            var readers = _templates[template].Values;
+            all[template] = new PlaceholderValue[readers.Length];
+            for (var index = 0; index < readers.Length; index++)
+            {
+                try
+                {
+                    var value = readers[index].Read(context, body);
+                    all[template][index] = value.IsMissing && readers[index].IsInBody ? value with { ReadFailure = bodyFailure } : value;
+                }
+                catch (Exception failure) when (failure is InvalidRequestException or LockTemplateValueException && readers[index].IsChecked)
+                {
+                    all[template][index] = new PlaceholderValue(Text: null, LegacyText: null) { ReadFailure = failure };
+                    firstFailure ??= failure;
+                }
+            }
+        }
+
+        return new RequestValues(all, firstFailure);
+    }
+}
+
+/// <summary>Contains the placeholder values of one request.</summary>
+/// <param name="ByTemplate">The values of each template's placeholders.</param>
+/// <param name="FirstReadFailure">The first failure to read a value. Model binding might still be able to read it.</param>
+internal readonly record struct RequestValues(PlaceholderValue[][] ByTemplate, Exception? FirstReadFailure);

@@ -1,0 +1,147 @@
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Flows;
+using RedisLocking.Core.Locks.MultiLocks;
+
+namespace RedisLocking.Core.Attributes.Transactions;
+
+/// <summary>
+/// Defers the release of leases whose requests have completed before their writes are committed, because the next holder wouldn't see those writes. A later
+/// request for the same lock borrows the lease.
+/// </summary>
+/// <remarks>This class is thread-safe, because the requests in an application-managed transaction can run concurrently.</remarks>
+internal sealed class DeferredLeaseSet
+{
+    private readonly Lock _gate = new();
+    private readonly List<DeferredLease> _entries = [];
+    private volatile bool _hasEnded;
+    private ITimer? _limit;
+
+    public bool HasEnded => _hasEnded;
+
+    /// <summary>Gets whether the leases are waiting for a save rather than for a transaction.</summary>
+    public bool IsForSave => _limit is not null;
+
+    public bool IsLent => Any(static kept => !kept.IsFree);
+
+    /// <summary>Gets whether the collection has a lease that no request is using.</summary>
+    public bool HasFreeLease => Any(static kept => kept.IsFree);
+
+    /// <summary>
+    /// Gets or sets the collection that inherits the leases when this one ends, unless it has also ended. A save can follow a transaction, and a transaction
+    /// can follow a save.
+    /// </summary>
+    public DeferredLeaseSet? Heir { get; set; }
+
+    public static DeferredLeaseSet ForSave(TimeProvider time, TimeSpan limit)
+    {
+        var kept = new DeferredLeaseSet();
+        using (ExecutionContext.SuppressFlow())
+            kept._limit = time.CreateTimer(static kept => _ = ((DeferredLeaseSet)kept!).ReleaseAsync(), kept, limit, Timeout.InfiniteTimeSpan);
+        return kept;
+    }
+
+    /// <summary>Takes ownership of the locks that a request has acquired. Returns the lease that the request releases instead of its original one.</summary>
+    public ILockLease TakeOver(ILockLease lease, LockPolicy policy) => lease switch
+    {
+        SharedLease => lease,
+        { Parts.Count: > 0 } => new JointLease([.. lease.Parts.Select(part => TakeOver(part, policy))]),
+        _ => Keep(lease, policy),
+    };
+
+    /// <summary>Takes ownership of the lease of a single lock, and lends it to the request that acquired it.</summary>
+    public ILockLease Keep(ILockLease single, LockPolicy policy)
+    {
+        lock (_gate)
+        {
+            if (_hasEnded)
+                return single;
+            _entries.Add(new DeferredLease(single, LockAccess.From(policy)));
+            return _entries[^1].Lend();
+        }
+    }
+
+    /// <summary>
+    /// Borrows a lease, or returns null if the request must acquire the lock. A deferred lease that would block that acquisition is released first.
+    /// </summary>
+    /// <remarks>A lease with a <c>MinHold</c> is never lent, because each request must count toward the rate limit.</remarks>
+    public async ValueTask<ILockLease?> TryBorrowAsync(LockName name, LockPolicy policy)
+    {
+        var wanted = LockAccess.From(policy);
+        List<DeferredLease> conflicting;
+        lock (_gate)
+        {
+            var free = _entries.FindAll(kept => kept.IsFree && kept.Lease.Name == name && kept.Access.Permits == wanted.Permits);
+            if (free.Find(kept => !HasMinHold(kept.Access) && !HasMinHold(wanted) && LockAccess.From(kept.Lease).Excludes(wanted)) is { } reusable)
+                return reusable.Lend();
+
+            conflicting = free.FindAll(kept => (kept.Access.Mode == LockMode.Exclusive) == (wanted.Mode == LockMode.Exclusive));
+            _entries.RemoveAll(conflicting.Contains);
+        }
+
+        foreach (var kept in conflicting)
+            await kept.RemoveUserAsync().ConfigureAwait(false);
+        return null;
+
+        static bool HasMinHold(LockAccess access) => access.MinHold > TimeSpan.Zero;
+    }
+
+    /// <summary>Makes the leases visible to deadlock detection until the calling <c>async</c> method returns.</summary>
+    public void LendToFlow()
+    {
+        lock (_gate)
+            _entries.ForEach(static kept => FlowLeases.AddToFlow(kept.Lease));
+    }
+
+    /// <summary>
+    /// Releases the leases, or passes them to the <see cref="Heir"/>. Call this when the transaction has ended. A borrowed lease is released when it's
+    /// returned.
+    /// </summary>
+    public Task ReleaseAsync()
+    {
+        DeferredLease[] all;
+        lock (_gate)
+        {
+            all = [.. _entries];
+            _hasEnded = true;
+            _entries.Clear();
+        }
+
+        _limit?.Dispose();
+        return Heir?.Inherit(all) is true ? Task.CompletedTask : Task.WhenAll(all.Select(static kept => kept.RemoveUserAsync().AsTask()));
+    }
+
+    private bool Any(Predicate<DeferredLease> matches)
+    {
+        lock (_gate)
+            return _entries.Exists(matches);
+    }
+
+    private bool Inherit(DeferredLease[] leases)
+    {
+        lock (_gate)
+        {
+            if (!_hasEnded)
+                _entries.AddRange(leases);
+            return !_hasEnded;
+        }
+    }
+
+    private sealed class DeferredLease(ILockLease lease, LockAccess access)
+    {
+        private int _users = 1; // The transaction, and at most one request.
+
+        public ILockLease Lease => lease;
+
+        public LockAccess Access => access;
+
+        public bool IsFree => Volatile.Read(ref _users) == 1;
+
+        public SharedLease Lend()
+        {
+            Interlocked.Increment(ref _users);
+            return new SharedLease(lease, RemoveUserAsync);
+        }
+
+        public ValueTask RemoveUserAsync() => Interlocked.Decrement(ref _users) == 0 ? lease.DisposeAsync() : ValueTask.CompletedTask;
+    }
+}

@@ -1,0 +1,81 @@
+using System.Transactions;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Core.Attributes.Providers;
+using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.SetUp;
+using RedisLocking.EntityFrameworkCore.Tables;
+
+namespace RedisLocking.EntityFrameworkCore.Answers;
+
+/// <summary>
+/// Stores the responses of idempotent requests in the database of a context. Each call creates a separate context, so it connects with the application's data
+/// source, credentials and interceptors.
+/// </summary>
+/// <remarks>Responses that were stored before this store was enabled are in the lock provider's store. They are still replayed until they expire.</remarks>
+internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scopes, IServiceProvider services) : IAnswerStore
+    where TContext : DbContext
+{
+    // Resolved lazily, so that startup doesn't wait for the application's Redis client.
+    private IAnswerStore? ProviderStore => field ??= ProviderServices.FindStore(services);
+
+    public async ValueTask<AnswerRecord> BeginAsync(
+        LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default) =>
+        await FindInProviderStoreAsync(name, cancellationToken).ConfigureAwait(false)
+        ?? await ExecuteAsync(name, store => store.BeginAsync(name, token, request, keepFor, cancellationToken), cancellationToken).ConfigureAwait(false);
+
+    public async ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default) =>
+        await FindInProviderStoreAsync(name, cancellationToken).ConfigureAwait(false)
+        ?? await ExecuteAsync(name, store => store.FindAsync(name, cancellationToken), cancellationToken).ConfigureAwait(false);
+
+    public ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(answer);
+        return ExecuteAsync(answer.Name, store => store.KeepAsync(answer, cancellationToken), cancellationToken);
+    }
+
+    private async ValueTask<AnswerRecord?> FindInProviderStoreAsync(LockName name, CancellationToken cancellationToken) =>
+        ProviderStore is { } store && await store.FindAsync(name, cancellationToken).ConfigureAwait(false) is { Answer: not null } completed ? completed : null;
+
+    private async ValueTask<T> ExecuteAsync<T>(LockName name, Func<IAnswerStore, ValueTask<T>> operation, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+
+        // The record must be committed immediately, regardless of any transaction around the request.
+        using var suppressed = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+        var scope = scopes.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            var context = FencingRegistration<TContext>.ContextIn(scope.ServiceProvider);
+            if (!LockingTables.AreInModel(context) && scope.ServiceProvider.GetRequiredService<FencingRegistration<TContext>>().IsOff(scope.ServiceProvider)
+                && ProviderStore is { } testStore)
+            {
+                return await operation(testStore).ConfigureAwait(false);
+            }
+
+            var tables = LockingTables.Get(context);
+            await OpenAsync(context, name, cancellationToken).ConfigureAwait(false);
+            try
+            {
+                return await operation(tables.CreateResponseStore(context.Database.GetDbConnection())).ConfigureAwait(false);
+            }
+            finally
+            {
+                await context.Database.CloseConnectionAsync().ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static Task OpenAsync(DbContext context, LockName name, CancellationToken cancellationToken) => new NoRetryExecutionStrategy(context).ExecuteAsync(async () =>
+    {
+        try
+        {
+            ContextState.GetOrCreate(context).Fence?.Opens.IsExpected = true; // The response store doesn't record a fencing token.
+            await context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (Outages.Find(failure) is { } outage)
+        {
+            throw new LockUnavailableException(name, $"The response for '{name}' could not be read or stored: {outage.Message}", outage);
+        }
+    });
+}

@@ -1,0 +1,50 @@
+using Microsoft.EntityFrameworkCore;
+using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.Sql;
+
+namespace RedisLocking.EntityFrameworkCore.Answers;
+
+/// <summary>Accesses the pending idempotency record of a request from within its fenced transaction.</summary>
+/// <remarks>
+/// If the transaction can't find the record, it uses different tables than the store, for example a tenant's. A duplicate request then wouldn't find the
+/// stored response.
+/// </remarks>
+internal static class PendingResponseRecord
+{
+    private const string MatchesRequest = "name = @name AND token = @token";
+
+    /// <summary>Writes the response to the record.</summary>
+    /// <exception cref="LockLostException">A newer request with the same idempotency key has started.</exception>
+    /// <exception cref="InvalidOperationException">The record doesn't exist in the transaction's database.</exception>
+    public static async Task WriteAsync(TransactionWatch watch, AnswerToKeep response, CancellationToken cancellationToken)
+    {
+        const string Write = $"UPDATE {{table}} SET answer = @answer WHERE {MatchesRequest};\nSELECT token FROM {{table}} WHERE name = @name";
+        var token = (long?)(await SendAsync(watch, Write, response, cancellationToken).ConfigureAwait(false))?[0];
+        if (token > response.Token.Value)
+        {
+            throw new LockLostException(
+                response.Name, $"The response for '{response.Name}' was rejected because a request with a newer token than {response.Token} has started.");
+        }
+
+        if (token != response.Token.Value)
+        {
+            var name = watch.Context.GetType().Name;
+            throw new InvalidOperationException(
+                $"The {name} of this request uses another database or other tables than a {name} in a new scope, where duplicate requests look for "
+                + "the response. Select them from something that flows with the request, such as IHttpContextAccessor, and not from a scoped service.");
+        }
+    }
+
+    /// <summary>Removes the response from the record, unless the handler has stored a different one.</summary>
+    public static Task ClearAsync(TransactionWatch watch, AnswerToKeep response) =>
+        SendAsync(watch, $"UPDATE {{table}} SET answer = NULL WHERE {MatchesRequest} AND answer = @answer", response, CancellationToken.None);
+
+    private static Task<object[]?> SendAsync(TransactionWatch watch, string statements, AnswerToKeep response, CancellationToken cancellationToken)
+    {
+        var table = watch.Tables.Responses;
+        var session = new SqlSession(watch.Connection, watch.Local);
+        session.CommandTimeout = watch.Context.Database.GetCommandTimeout();
+        SqlValue[] values = [new("@name", table.Key(response.Name)), new("@token", response.Token.Value), new("@answer", response.Answer.ToArray())];
+        return table.UseAsync(session, () => session.FindAsync(table.Fill(statements), values, cancellationToken), cancellationToken);
+    }
+}

@@ -1,0 +1,43 @@
+using RedisLocking.Core.Locks;
+
+namespace RedisLocking.EntityFrameworkCore.Guards;
+
+/// <summary>
+/// Tracks the leases whose guards have succeeded in a transaction. A rollback to a savepoint undoes the guards that ran after that savepoint.
+/// </summary>
+internal sealed class GuardedLeases
+{
+    private readonly List<ILockLease> _leases = [];
+    private readonly HashSet<ILockLease> _released = [];
+    private readonly Dictionary<string, int> _savepoints = new(StringComparer.OrdinalIgnoreCase);
+
+    public bool IsEmpty => _leases.Count == 0;
+
+    public ILockLease? First => _leases.FirstOrDefault();
+
+    /// <summary>Returns whether all locks of the lease are guarded, so that their next holder waits for the transaction.</summary>
+    public bool Includes(ILockLease lease) => !lease.Flatten().Except(_leases.SelectMany(passed => passed.Flatten())).Any();
+
+    public void Add(ILockLease lease)
+    {
+        _leases.Add(lease);
+        _released.Remove(lease);
+    }
+
+    public void OnSavepointCreated(string name) => _savepoints[name] = _leases.Count;
+
+    /// <summary>Marks the leases that were guarded after the savepoint as released. Their handler has completed, so no code relies on them anymore.</summary>
+    public void MarkReleased(string savepoint) => _released.UnionWith(_leases[CountAt(savepoint)..]);
+
+    /// <summary>Removes the leases that were guarded after a savepoint, and returns those that are still in use.</summary>
+    public List<ILockLease> RemoveAfter(string savepoint)
+    {
+        var kept = CountAt(savepoint);
+        var undone = _leases[kept..];
+        _leases.RemoveRange(kept, undone.Count);
+        return undone.FindAll(lease => !_released.Contains(lease));
+    }
+
+    // An unknown savepoint was created before the first guard.
+    private int CountAt(string savepoint) => Math.Min(_savepoints.GetValueOrDefault(savepoint), _leases.Count);
+}

@@ -1,0 +1,143 @@
+using System.Data;
+using System.Data.Common;
+using System.Runtime.ExceptionServices;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using RedisLocking.EntityFrameworkCore.Commands;
+using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+namespace RedisLocking.EntityFrameworkCore.Interceptors;
+
+/// <summary>Reports the commands of a context to its <see cref="ContextFence"/>.</summary>
+internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCommandInterceptor
+{
+    public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
+    {
+        if (eventData is { Context: null, Connection.State: ConnectionState.Closed })
+            ConnectionOpenTracker.ExpectWithoutContext(eventData.Connection);
+        return result;
+    }
+
+    public InterceptionResult<DbDataReader> ReaderExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result) =>
+        Wait(BeforeAsync(command, eventData, default), result);
+
+    public ValueTask<InterceptionResult<DbDataReader>> ReaderExecutingAsync(
+        DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result, CancellationToken cancellationToken = default) =>
+        ThenAsync(BeforeAsync(command, eventData, cancellationToken), result);
+
+    public InterceptionResult<int> NonQueryExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<int> result) =>
+        Wait(BeforeAsync(command, eventData, default), result);
+
+    public ValueTask<InterceptionResult<int>> NonQueryExecutingAsync(
+        DbCommand command, CommandEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
+        ThenAsync(BeforeAsync(command, eventData, cancellationToken), result);
+
+    public InterceptionResult<object> ScalarExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<object> result) =>
+        Wait(BeforeAsync(command, eventData, default), result);
+
+    public ValueTask<InterceptionResult<object>> ScalarExecutingAsync(
+        DbCommand command, CommandEventData eventData, InterceptionResult<object> result, CancellationToken cancellationToken = default) =>
+        ThenAsync(BeforeAsync(command, eventData, cancellationToken), result);
+
+    public DbDataReader ReaderExecuted(DbCommand command, CommandExecutedEventData eventData, DbDataReader result)
+    {
+        FindFence(eventData.Context)?.OnReaderOpened(command, result);
+        return result;
+    }
+
+    public ValueTask<DbDataReader> ReaderExecutedAsync(
+        DbCommand command, CommandExecutedEventData eventData, DbDataReader result, CancellationToken cancellationToken = default) =>
+        new(ReaderExecuted(command, eventData, result));
+
+    public int NonQueryExecuted(DbCommand command, CommandExecutedEventData eventData, int result) => Wait(AfterAsync(command, eventData.Context), result);
+
+    public ValueTask<int> NonQueryExecutedAsync(
+        DbCommand command, CommandExecutedEventData eventData, int result, CancellationToken cancellationToken = default) =>
+        ThenAsync(AfterAsync(command, eventData.Context), result);
+
+    public object? ScalarExecuted(DbCommand command, CommandExecutedEventData eventData, object? result) =>
+        Wait(AfterAsync(command, eventData.Context), result);
+
+    public ValueTask<object?> ScalarExecutedAsync(
+        DbCommand command, CommandExecutedEventData eventData, object? result, CancellationToken cancellationToken = default) =>
+        ThenAsync(AfterAsync(command, eventData.Context), result);
+
+    public InterceptionResult DataReaderClosing(DbCommand command, DataReaderClosingEventData eventData, InterceptionResult result) =>
+        Wait(AfterReaderAsync(command, eventData), result);
+
+    public ValueTask<InterceptionResult> DataReaderClosingAsync(DbCommand command, DataReaderClosingEventData eventData, InterceptionResult result) =>
+        ThenAsync(AfterReaderAsync(command, eventData), result);
+
+    public void CommandFailed(DbCommand command, CommandErrorEventData eventData) => CommandFailedAsync(command, eventData).GetAwaiter().GetResult();
+
+    public async Task CommandFailedAsync(DbCommand command, CommandErrorEventData eventData, CancellationToken cancellationToken = default)
+    {
+        var rejection = FindFence(eventData.Context)?.FindRejection(command, eventData.Exception);
+        await AfterAsync(command, eventData.Context, hasFailed: true).ConfigureAwait(false);
+        if (rejection is not null)
+            throw rejection;
+    }
+
+    public void CommandCanceled(DbCommand command, CommandEndEventData eventData) => CommandCanceledAsync(command, eventData).GetAwaiter().GetResult();
+
+    public Task CommandCanceledAsync(DbCommand command, CommandEndEventData eventData, CancellationToken cancellationToken = default) =>
+        AfterAsync(command, eventData.Context, hasFailed: true);
+
+    private static async Task BeforeAsync(DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
+    {
+        if (eventData.Context is not { } context || ContextState.GetOrCreate(context) is not { Fence: { } fence } state)
+            return;
+        if (!fence.TrySkipCommand(eventData.CommandSource))
+            await FenceCommandAsync(state, command, eventData, cancellationToken).ConfigureAwait(false);
+    }
+
+    private static async Task FenceCommandAsync(ContextState state, DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
+    {
+        var context = state.Context;
+        var fence = state.Fence!;
+        var (facts, locks) = await fence.DescribeAsync(command, new(eventData.CommandSource, state.HasRawSql), state.IsHandedOut).ConfigureAwait(false);
+        var writer = facts.HasLocks && fence.NeedsWriteLock ? ScopeContexts.FindOtherWriter(context) : null;
+        var steps = CommandRules.Decide(facts with { HasOtherWriter = writer is not null });
+        if (steps.HasFlag(FenceSteps.LeaveToWriter))
+            writer!.RegisterUse();
+        try
+        {
+            await fence.BeforeCommandAsync(command, facts, steps, locks, cancellationToken).ConfigureAwait(false);
+        }
+        catch (LockLostException rejection) when (eventData.CommandSource == CommandSource.SaveChanges)
+        {
+            // EF Core would wrap the exception in a DbUpdateException, which handlers often treat as a duplicate key.
+            context.SaveChangesFailed += Unwrap;
+            throw;
+
+            void Unwrap(object? sender, SaveChangesFailedEventArgs failed)
+            {
+                context.SaveChangesFailed -= Unwrap;
+                if (failed.Exception.InnerException == rejection)
+                    ExceptionDispatchInfo.Throw(rejection);
+            }
+        }
+    }
+
+    private static Task AfterAsync(DbCommand command, DbContext? context, bool hasFailed = false) =>
+        FindFence(context) is { } fence && fence.HasTransactionOf(command) ? fence.EndCommandAsync(hasFailed) : Task.CompletedTask;
+
+    // The reader must be closed before the commit. EF Core closes it again, which has no effect.
+    private static async Task AfterReaderAsync(DbCommand command, DataReaderClosingEventData eventData)
+    {
+        if (command.Transaction is null || FindFence(eventData.Context) is not { } fence || !fence.HasTransactionOf(command))
+            return;
+
+        var hasFailed = true;
+        try
+        {
+            await eventData.DataReader.CloseAsync().ConfigureAwait(false);
+            hasFailed = false;
+        }
+        finally
+        {
+            await fence.EndCommandAsync(hasFailed).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,155 @@
+using System.Data;
+using System.Data.Common;
+using System.Transactions;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
+using RedisLocking.Sql;
+
+namespace RedisLocking.EntityFrameworkCore.Interceptors;
+
+/// <summary>Reports to the <see cref="ContextFence"/> of a context when its connection opens, and whether EF Core or the application opened it.</summary>
+internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, IDbConnectionInterceptor
+{
+    // The default command timeout of SqlClient.
+    private const int DefaultTimeoutSeconds = 30;
+
+    // Dapper opens the connection without EF Core, which only this event reveals. The context owns the connection, so the handler doesn't need to be removed.
+    public DbConnection ConnectionCreated(ConnectionCreatedEventData eventData, DbConnection result)
+    {
+        var context = eventData.Context;
+        result.StateChange += (sender, change) =>
+        {
+            if (change.CurrentState == ConnectionState.Open && FindState(context, (DbConnection)sender) is { Fence.Opens.IsThroughEF: false } state)
+                AfterOpenByApplication(state);
+            else if (change.CurrentState == ConnectionState.Closed)
+                AfterClose(context);
+        };
+        return result;
+    }
+
+    // A connection enlists in a TransactionScope when it opens. To record the tokens with autocommit, it's first opened outside of the scope. It's then also
+    // closed directly, because EF Core doesn't close it if a previous user of a pooled context left it open. The synchronous and asynchronous methods share
+    // no code, because a thread-bound scope must be suppressed and restored on its own thread.
+    public InterceptionResult ConnectionOpening(DbConnection connection, ConnectionEventData eventData, InterceptionResult result)
+    {
+        if (FindState(eventData.Context, connection) is not { Fence: { } fence } state)
+            return result;
+
+        if (MustRecordBeforeScope(fence))
+        {
+            using var suppressed = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+            state.Connection.Open();
+            try
+            {
+                fence.RecordBeforeTransactionAsync(CancellationToken.None).GetAwaiter().GetResult();
+            }
+            finally
+            {
+                state.Connection.Close();
+                connection.Close();
+            }
+        }
+
+        fence.Opens.IsThroughEF = true;
+        return result;
+    }
+
+    public async ValueTask<InterceptionResult> ConnectionOpeningAsync(
+        DbConnection connection, ConnectionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default)
+    {
+        if (FindState(eventData.Context, connection) is not { Fence: { } fence } state)
+            return result;
+
+        if (MustRecordBeforeScope(fence))
+        {
+            using var suppressed = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+            await state.Connection.OpenAsync(cancellationToken).ConfigureAwait(false);
+            try
+            {
+                await fence.RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
+            }
+            finally
+            {
+                await state.Connection.CloseAsync().ConfigureAwait(false);
+                await connection.CloseAsync().ConfigureAwait(false);
+            }
+        }
+
+        fence.Opens.IsThroughEF = true;
+        return result;
+    }
+
+    public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) =>
+        ConnectionOpenedAsync(connection, eventData).GetAwaiter().GetResult();
+
+    public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default) =>
+        FindState(eventData.Context, connection) is { } state ? AfterOpenAsync(state, cancellationToken) : Task.CompletedTask;
+
+    // Needed for a connection that the application has created, because ConnectionCreated hasn't subscribed to its StateChange event.
+    public void ConnectionClosed(DbConnection connection, ConnectionEndEventData eventData) => AfterClose(eventData.Context);
+
+    public Task ConnectionClosedAsync(DbConnection connection, ConnectionEndEventData eventData)
+    {
+        AfterClose(eventData.Context);
+        return Task.CompletedTask;
+    }
+
+    public void ConnectionFailed(DbConnection connection, ConnectionErrorEventData eventData) => FindFence(eventData.Context)?.Opens.IsThroughEF = false;
+
+    public Task ConnectionFailedAsync(DbConnection connection, ConnectionErrorEventData eventData, CancellationToken cancellationToken = default)
+    {
+        ConnectionFailed(connection, eventData);
+        return Task.CompletedTask;
+    }
+
+    // A provider can open additional connections for a context, for example to create the database. Those are ignored.
+    private static ContextState? FindState(DbContext? context, DbConnection connection) =>
+        context is not null && ContextState.GetOrCreate(context) is { Fence: not null } state && state.Connection.DbConnection == connection ? state : null;
+
+    private static bool MustRecordBeforeScope(ContextFence fence) =>
+        RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && fence.CanRecordBefore(scope);
+
+    private static async Task AfterOpenAsync(ContextState state, CancellationToken cancellationToken)
+    {
+        var fence = state.Fence!;
+        var opens = fence.Opens;
+        try
+        {
+            fence.OnConnectionOpened();
+            opens.OnOpened(state.Connection.DbConnection);
+            if (!opens.IsOpenedByApplication || RunningRequest.Innermost is null)
+                return;
+
+            state.RegisterUse();
+            if (fence.NeedsWriteLock && ScopeContexts.FindOtherWriter(state.Context) is { } writer)
+                writer.RegisterUse();
+            else
+                await fence.RecordForApplicationAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            opens.IsThroughEF = false;
+        }
+    }
+
+    // If a command breaks the connection, SqlClient closes it and waits for the Open call that raised this event. The timeout breaks that deadlock.
+    private static void AfterOpenByApplication(ContextState state)
+    {
+        var seconds = state.Connection.CommandTimeout ?? DefaultTimeoutSeconds;
+        var mayHang = RunningRequest.Innermost is not null && SqlDatabase.Find(state.Connection.DbConnection) == SqlDatabase.SqlServer;
+        var opened = !mayHang ? AfterOpenAsync(state, CancellationToken.None) : Task.Run(() => AfterOpenAsync(state, CancellationToken.None));
+        opened.WaitAsync(seconds == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(2 * seconds), TimeProvider.System).GetAwaiter().GetResult();
+    }
+
+    private static void AfterClose(DbContext? context)
+    {
+        if (ContextState.Find(context)?.Fence is not { } fence)
+            return;
+
+        fence.WarnOfOpenConnection(RunningRequest.Find(static request => HeldLock.From(request).Any()));
+        fence.Opens.IsOpenedByApplication = false;
+    }
+}

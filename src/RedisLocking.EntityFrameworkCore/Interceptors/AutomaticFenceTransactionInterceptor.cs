@@ -1,0 +1,88 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+namespace RedisLocking.EntityFrameworkCore.Interceptors;
+
+/// <summary>Reports the transactions and saves of a context to its <see cref="ContextFence"/>.</summary>
+internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, IDbTransactionInterceptor, ISaveChangesInterceptor
+{
+    public InterceptionResult<DbTransaction> TransactionStarting(
+        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result) =>
+        Wait(BeforeBeginAsync(FindFence(eventData.Context), default), result);
+
+    public ValueTask<InterceptionResult<DbTransaction>> TransactionStartingAsync(
+        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result,
+        CancellationToken cancellationToken = default) =>
+        ThenAsync(BeforeBeginAsync(FindFence(eventData.Context), cancellationToken), result);
+
+    public InterceptionResult TransactionCommitting(DbTransaction transaction, TransactionEventData eventData, InterceptionResult result) =>
+        Wait(BeforeCommitAsync(eventData.Context, default), result);
+
+    public ValueTask<InterceptionResult> TransactionCommittingAsync(
+        DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
+        ThenAsync(BeforeCommitAsync(eventData.Context, cancellationToken), result);
+
+    public void TransactionCommitted(DbTransaction transaction, TransactionEndEventData eventData) =>
+        TransactionCommittedAsync(transaction, eventData).GetAwaiter().GetResult();
+
+    public Task TransactionCommittedAsync(DbTransaction transaction, TransactionEndEventData eventData, CancellationToken cancellationToken = default) =>
+        FindFence(eventData.Context)?.AfterTransactionAsync(hasCommitted: true) ?? Task.CompletedTask;
+
+    public void TransactionFailed(DbTransaction transaction, TransactionErrorEventData eventData) =>
+        TransactionFailedAsync(transaction, eventData).GetAwaiter().GetResult();
+
+    public Task TransactionFailedAsync(DbTransaction transaction, TransactionErrorEventData eventData, CancellationToken cancellationToken = default) =>
+        FindFence(eventData.Context)?.AfterTransactionAsync(hasCommitted: false) ?? Task.CompletedTask;
+
+    public void RolledBackToSavepoint(DbTransaction transaction, TransactionEventData eventData) =>
+        RolledBackToSavepointAsync(transaction, eventData).GetAwaiter().GetResult();
+
+    public Task RolledBackToSavepointAsync(DbTransaction transaction, TransactionEventData eventData, CancellationToken cancellationToken = default) =>
+        FindFence(eventData.Context)?.AfterRollbackToSavepointAsync() ?? Task.CompletedTask;
+
+    // A synchronous save doesn't wait for the release of the locks, just as a synchronous Dispose of a transaction doesn't.
+    public int SavedChanges(SaveChangesCompletedEventData eventData, int result)
+    {
+        _ = ContextState.Find(eventData.Context)?.AfterSaveAsync();
+        return result;
+    }
+
+    public ValueTask<int> SavedChangesAsync(SaveChangesCompletedEventData eventData, int result, CancellationToken cancellationToken = default) =>
+        ThenAsync(ContextState.Find(eventData.Context)?.AfterSaveAsync(), result);
+
+    public void SaveChangesFailed(DbContextErrorEventData eventData) => ContextState.Find(eventData.Context)?.Fence?.OnSaveFailed();
+
+    public Task SaveChangesFailedAsync(DbContextErrorEventData eventData, CancellationToken cancellationToken = default)
+    {
+        SaveChangesFailed(eventData);
+        return Task.CompletedTask;
+    }
+
+    // EF Core reports a concurrency conflict only here.
+    public InterceptionResult ThrowingConcurrencyException(ConcurrencyExceptionEventData eventData, InterceptionResult result)
+    {
+        SaveChangesFailed(eventData);
+        return result;
+    }
+
+    public ValueTask<InterceptionResult> ThrowingConcurrencyExceptionAsync(
+        ConcurrencyExceptionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
+        new(ThrowingConcurrencyException(eventData, result));
+
+    private static async Task BeforeBeginAsync(ContextFence? fence, CancellationToken cancellationToken)
+    {
+        if (fence is null)
+            return;
+
+        fence.Opens.IsExpected = false;
+        await fence.EndFinishedCommandAsync().ConfigureAwait(false);
+        await fence.RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
+        fence.OnTransactionStarting();
+    }
+
+    private static Task? BeforeCommitAsync(DbContext? context, CancellationToken cancellationToken) =>
+        FindFence(context)?.BeforeCommitAsync(ContextState.GetOrCreate(context!).IsHandedOut, cancellationToken);
+}

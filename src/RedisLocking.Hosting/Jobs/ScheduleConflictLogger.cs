@@ -1,0 +1,37 @@
+using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Locks.Jobs;
+using RedisLocking.Diagnostics;
+
+namespace RedisLocking.Jobs;
+
+/// <summary>Logs schedule changes, and conflicts with other applications or schedules that use the same job name.</summary>
+internal sealed class ScheduleConflictLogger(LockName job, JobScheduler scheduler, TimeProvider time, ILogger logger)
+{
+    /// <summary>The minimum interval between warnings about a conflict. A conflict is detected in each round, which can be every second.</summary>
+    private static readonly TimeSpan MinWarningInterval = TimeSpan.FromHours(1);
+
+    private long? _applicationReported;
+    private long? _scheduleReported;
+
+    public void Report(Reconciliation step)
+    {
+        if (step.PreviousSchedule is { } previous)
+            logger.JobIsRescheduled(job, previous, scheduler.Schedule);
+        if (step.DroppedOccurrence is { } dropped)
+            logger.JobDrops(job, dropped);
+        if (step.UncertainOccurrence is { } uncertain)
+            logger.JobMayRunExtra(job, uncertain);
+        if (step.OtherApplication is { } application && TryStartInterval(ref _applicationReported))
+            logger.JobHasTwoApplications(job, JobSchedulers.GetDisplayName(scheduler), JobSchedulers.GetDisplayName(application));
+        if (step.OtherSchedule is { } schedule && TryStartInterval(ref _scheduleReported))
+            logger.JobHasTwoSchedules(job, scheduler.Schedule, schedule);
+    }
+
+    private bool TryStartInterval(ref long? reported)
+    {
+        if (reported is { } last && time.GetElapsedTime(last) < MinWarningInterval)
+            return false;
+        reported = time.GetTimestamp();
+        return true;
+    }
+}

@@ -1,0 +1,169 @@
+using RedisLocking.Core.Locks.Jobs;
+
+namespace RedisLocking.Jobs;
+
+/// <summary>Represents the result of reconciling an instance's schedule with the job record.</summary>
+/// <param name="Since">The time after which the occurrences of the schedule are due.</param>
+/// <param name="MustRecord">Whether the record must be updated, because it has a different scheduler or start time.</param>
+internal sealed record Reconciliation(DateTimeOffset Since, bool MustRecord)
+{
+    /// <summary>Gets another application that has a job with the same name, if any.</summary>
+    public JobScheduler? OtherApplication { get; init; }
+
+    /// <summary>Gets the schedule that the job had before this instance started, if it was different.</summary>
+    public string? PreviousSchedule { get; init; }
+
+    /// <summary>Gets the first incomplete occurrence that won't run because the schedule has changed, if any.</summary>
+    public DateTimeOffset? DroppedOccurrence { get; init; }
+
+    /// <summary>
+    /// Gets the first occurrence of a changed schedule if it's treated as missed, although the change might have been rolled back at that time.
+    /// </summary>
+    public DateTimeOffset? UncertainOccurrence { get; init; }
+
+    /// <summary>Gets a different schedule that another instance uses for the job while this instance is running, if any.</summary>
+    public string? OtherSchedule { get; init; }
+}
+
+/// <summary>
+/// Reconciles an instance's schedule with the job record. It determines the time from which the schedule applies, so that the instance doesn't run
+/// missed occurrences from a period in which the job had a different schedule. This class reads no clock.
+/// </summary>
+/// <remarks>
+/// The record stores one scheduler. Each instance writes its own when it finds a different one, and when it stops. After a deployment or a rollback,
+/// the record therefore has the scheduler that remains. If an instance finds a different scheduler a second time, both are running.
+/// </remarks>
+internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule schedule)
+{
+    /// <summary>The placeholder for the schedule of a process that writes version 1 of the record, which doesn't include the schedule.</summary>
+    private const string Unknown = "unknown";
+
+    /// <summary>The maximum number of occurrences to compare between two schedules. A frequent job has many after a long downtime.</summary>
+    private const int MaxCompared = 1_000;
+
+    private DateTimeOffset? _lastStarted;
+
+    /// <summary>Gets the time after which the occurrences of the schedule are due, or null before the first update.</summary>
+    public DateTimeOffset? Since { get; private set; }
+
+    /// <summary>Reconciles the schedule with the current job record.</summary>
+    /// <param name="status">The job record.</param>
+    /// <param name="uptime">How long this instance has been running. Every occurrence in that time is due.</param>
+    public Reconciliation Update(JobStatus status, TimeSpan uptime)
+    {
+        // If Since is far in the future, the store's clock was set back, so start over.
+        var result = Since is { } since && since - status.Now <= Occurrences.MaxAhead
+            ? ReconcileAgain(status, since)
+            : ReconcileFirst(status, Seconds.Floor(status.Now - uptime));
+        Since = result.Since;
+        _lastStarted = status.LastStarted;
+        return result;
+    }
+
+    private static DateTimeOffset Earlier(DateTimeOffset first, DateTimeOffset second) => first < second ? first : second;
+
+    private static DateTimeOffset Later(DateTimeOffset first, DateTimeOffset? second) => second > first ? second.Value : first;
+
+    private Reconciliation ReconcileFirst(JobStatus status, DateTimeOffset start)
+    {
+        var previous = status.Scheduler ?? (status.StartedBy is { Schedule: not null } starter ? starter : null);
+        var result = FindUnknownRun(status) is { } unknownRun ? ReconcileWithUnknownRun(status, unknownRun, start) : ReconcileWithRecordedSchedule(previous?.Schedule, status, start);
+        return previous is null || previous.IsSameApplication(scheduler) ? result : new Reconciliation(result.Since, result.MustRecord) { OtherApplication = previous };
+    }
+
+    private Reconciliation ReconcileWithUnknownRun(JobStatus status, DateTimeOffset unknownRun, DateTimeOffset start)
+    {
+        var result = CreateResult(status, Later(start, unknownRun)) with { PreviousSchedule = Unknown };
+        if (unknownRun == status.LastCompleted)
+            return result with { DroppedOccurrence = FindFirstBetween(unknownRun, start) };
+        return result with { DroppedOccurrence = unknownRun <= start ? unknownRun : null };
+    }
+
+    private Reconciliation ReconcileWithRecordedSchedule(string? previousSchedule, JobStatus status, DateTimeOffset start)
+    {
+        var from = Earlier(Seconds.Floor(status.ScheduledSince ?? status.LastStarted ?? status.Registered ?? start), start);
+        if (previousSchedule is null || schedule.IsSameAs(previousSchedule))
+            return CreateResult(status, from) with { UncertainOccurrence = FindUncertainOccurrence(status, from, start) };
+
+        var previous = CronSchedule.TryParseText(previousSchedule);
+        var since = previous is null ? start : FindCommonStart(previous, from, start);
+        var dropped = previous?.Between(Later(from, status.LastStarted), start).Take(MaxCompared)
+            .Where(time => time <= since || !schedule.Contains(time)).Cast<DateTimeOffset?>().FirstOrDefault();
+        return CreateResult(status, since) with { PreviousSchedule = previousSchedule, DroppedOccurrence = dropped ?? FindDroppedOccurrence(status, since) };
+    }
+
+    /// <summary>
+    /// Returns the first missed occurrence if the last run belonged to a different schedule. A rollback is indistinguishable from downtime until
+    /// the rolled-back instances write the record, and instances that write version 1 do so only when they run the job.
+    /// </summary>
+    private DateTimeOffset? FindUncertainOccurrence(JobStatus status, DateTimeOffset since, DateTimeOffset start) =>
+        status is { LastStarted: { } last, StartedBy: null or { Schedule: not null } } && !schedule.Contains(last)
+            ? FindFirstBetween(Later(since, last), start)
+            : null;
+
+    /// <summary>
+    /// Returns the first dropped occurrence of this schedule if this schedule started the last run. The recorded schedule might then belong to a
+    /// canary deployment, whose entry the other instances had no time to replace.
+    /// </summary>
+    private DateTimeOffset? FindDroppedOccurrence(JobStatus status, DateTimeOffset since) =>
+        status is { StartedBy.Schedule: { } last, LastStarted: { } started } && schedule.IsSameAs(last) ? FindFirstBetween(started, since) : null;
+
+    /// <summary>
+    /// Returns the first occurrence after <paramref name="run"/>, or null if it's later than <paramref name="end"/>. Used to detect missed occurrences.
+    /// </summary>
+    private DateTimeOffset? FindFirstBetween(DateTimeOffset run, DateTimeOffset end)
+    {
+        var first = schedule.GetNext(run);
+        return first <= end ? first : null;
+    }
+
+    /// <summary>
+    /// Returns the time after which every occurrence of the new schedule, up to <paramref name="start"/>, is also an occurrence of the previous
+    /// schedule. Those occurrences remain due.
+    /// </summary>
+    private DateTimeOffset FindCommonStart(CronSchedule previous, DateTimeOffset from, DateTimeOffset start)
+    {
+        var latest = schedule.GetLatest(start);
+        for (var compared = 0; compared < MaxCompared && latest > from && previous.Contains(latest); compared++)
+            latest = schedule.GetLatest(latest.AddSeconds(-1));
+        return Later(from, latest);
+    }
+
+    private Reconciliation ReconcileAgain(JobStatus status, DateTimeOffset since)
+    {
+        var unknownRun = FindUnknownRun(status);
+        var isOwnSchedule = status.Scheduler?.Schedule is { } recorded && schedule.IsSameAs(recorded);
+        if (unknownRun is not null)
+            since = Later(since, unknownRun);
+        else if (isOwnSchedule && status.ScheduledSince is { } earlier)
+            since = Earlier(since, earlier);
+
+        var result = CreateResult(status, since);
+        var isNewRun = status.LastStarted != _lastStarted;
+        var starter = isNewRun ? FindCompetingStarter(status) : null;
+        JobScheduler[] schedulers = [.. new[] { status.Scheduler, starter }.OfType<JobScheduler>()];
+        if (Array.Find(schedulers, other => !other.IsSameApplication(scheduler)) is { } application)
+            return result with { OtherApplication = application };
+
+        var otherSchedule = Array.Find(schedulers, other => other.Schedule is { } text && !schedule.IsSameAs(text))?.Schedule;
+        var hasUnknownSchedule = isNewRun && unknownRun is not null;
+        return result with { OtherSchedule = otherSchedule ?? (hasUnknownSchedule ? Unknown : null) };
+    }
+
+    /// <summary>Returns the scheduler of the last run. A manual run, which has no schedule, is ignored unless it ran an occurrence of this one.</summary>
+    private JobScheduler? FindCompetingStarter(JobStatus status)
+    {
+        if (status is not { StartedBy: { } starter, LastStarted: { } started })
+            return null;
+        return starter.Schedule is not null || schedule.Contains(started) ? starter : null;
+    }
+
+    /// <summary>
+    /// Returns the time of the last run if that run has no scheduler and isn't an occurrence of this schedule. Such a run is the only evidence of an
+    /// older process that has a different schedule.
+    /// </summary>
+    private DateTimeOffset? FindUnknownRun(JobStatus status) =>
+        status is { StartedBy: null, LastStarted: { } started } && !(started <= status.ScheduledSince) && !schedule.Contains(started) ? started : null;
+
+    private Reconciliation CreateResult(JobStatus status, DateTimeOffset since) => new(since, MustRecord: status.Scheduler != scheduler || status.ScheduledSince != since);
+}

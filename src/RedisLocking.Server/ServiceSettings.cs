@@ -1,0 +1,68 @@
+using Microsoft.Extensions.Options;
+using RedisLocking.Configuration;
+using RedisLocking.Optimistic;
+using RedisLocking.Optimistic.Configuration;
+using RedisLocking.Server.ApiKeys;
+using RedisLocking.Server.Configuration;
+using RedisLocking.Server.Reserve;
+using RedisLocking.Server.Settings;
+using RedisLocking.Server.Telemetry;
+using RedisLocking.Settings;
+
+namespace RedisLocking.Server;
+
+/// <summary>Validates the configuration sections that the service reads. If there are errors, the service reports them and fails to start.</summary>
+internal static class ServiceSettings
+{
+    // Maps the library's option classes to the section names that the user writes in the service's configuration.
+    private static readonly (string Options, string Section)[] SectionNames =
+        [($"{nameof(RedisLockOptions)}.", "Redis:"), ($"{nameof(RedisStoreOptions)}.", "Store:")];
+
+    /// <summary>Checks the sections, and converts their values to the formats that the configuration binder accepts.</summary>
+    /// <returns>The unknown names that might belong to another program, and the warnings to log.</returns>
+    /// <exception cref="OptionsValidationException">A setting is invalid.</exception>
+    public static (IReadOnlyList<string> UnknownNames, IReadOnlyList<string> Warnings) Check(ConfigurationManager configuration)
+    {
+        var service = new SettingsReader();
+        service.Read(configuration.GetSection(ServiceOptions.Section),
+            [.. SettingDefinition.FromProperties(typeof(ServiceOptions)), .. AccessOptions.Settings]);
+        service.Read(configuration.GetSection(MetricsPort.Section), MetricsPort.Settings, isShared: true);
+
+        // The library logs the warnings for these sections when it binds them.
+        var library = new SettingsReader();
+        library.Read(configuration.GetSection("Redis"), RedisLockSection.Definitions, isShared: true);
+        library.Read(configuration.GetSection("Store"), [.. RedisStoreSection.Definitions, MemoryLimit.Setting], isShared: true);
+
+        string[] errors = [.. service.Errors, .. library.Errors];
+        if (errors.Length > 0)
+            throw CreateException(errors);
+
+        configuration.AddInMemoryCollection([.. service.NormalizedValues, .. library.NormalizedValues]);
+        return ([.. service.UnknownNames, .. library.UnknownNames], [.. service.Warnings]);
+    }
+
+    /// <summary>Validates the bound options. The host would do the same, but would log a stack trace.</summary>
+    /// <exception cref="OptionsValidationException">An option is invalid.</exception>
+    public static void Validate(IServiceProvider services)
+    {
+        try
+        {
+            services.GetRequiredService<IStartupValidator>().Validate();
+        }
+        catch (OptionsValidationException exception)
+        {
+            throw CreateException(exception.Failures);
+        }
+        catch (AggregateException aggregate) when (aggregate.InnerExceptions.All(inner => inner is OptionsValidationException))
+        {
+            throw CreateException(aggregate.InnerExceptions.Cast<OptionsValidationException>().SelectMany(inner => inner.Failures));
+        }
+    }
+
+    /// <summary>Creates the exception that reports the errors and prevents the service from starting.</summary>
+    public static OptionsValidationException CreateException(IEnumerable<string> errors) =>
+        new(ServiceOptions.Section, typeof(ServiceOptions), [.. errors.Select(UseSectionNames).Distinct(StringComparer.Ordinal)]);
+
+    private static string UseSectionNames(string error) =>
+        SectionNames.Aggregate(error, (text, name) => text.Replace(name.Options, name.Section, StringComparison.Ordinal));
+}

@@ -1,0 +1,82 @@
+using RedisLocking.Timing;
+using StackExchange.Redis;
+
+namespace RedisLocking.Connections;
+
+/// <summary>Represents the result of probing a client's connections: one to each server, and one for pub/sub messages.</summary>
+internal sealed class ClientHealth
+{
+    private const string Messages = "messages";
+
+    private readonly HashSet<string> _responsive = new(StringComparer.Ordinal);
+    private bool _allResponded;
+
+    /// <summary>Gets the result for a client that couldn't be created.</summary>
+    public static ClientHealth None { get; } = new();
+
+    /// <summary>Gets whether a server responded as a primary.</summary>
+    public bool HasPrimary { get; private set; }
+
+    /// <summary>Gets whether at least one server responded, but none as a primary.</summary>
+    public bool HasOnlyReplicas => !HasPrimary && _responsive.Any(static name => name != Messages);
+
+    /// <inheritdoc cref="ClientView.MissesCluster"/>
+    public bool MissesCluster { get; private set; }
+
+    /// <summary>
+    /// Gets whether the client treats a primary as a replica, and therefore sends it no scripts. The client checks the role of a Cluster node
+    /// that isn't in its connection string only once a minute.
+    /// </summary>
+    public bool MissesPromotion { get; private set; }
+
+    /// <summary>Gets whether the client has no problem that a new client could solve.</summary>
+    public bool IsHealthy => _allResponded && HasPrimary && !HasStaleTopology;
+
+    private bool HasStaleTopology => MissesCluster || MissesPromotion;
+
+    /// <summary>Determines whether this client should replace the other one.</summary>
+    public bool IsBetterThan(ClientHealth other)
+    {
+        var hasOtherConnections = !_responsive.IsSubsetOf(other._responsive);
+        var hasBetterView = other.HasStaleTopology && !HasStaleTopology;
+        return HasPrimary && (!other.HasPrimary || hasOtherConnections || hasBetterView);
+    }
+
+    /// <summary>Concurrently pings each connection and queries the role of each server.</summary>
+    public static Task<ClientHealth> ProbeAsync(IConnectionMultiplexer client, MonotonicClock clock, CancellationToken cancellationToken) =>
+        ProbeAsync(client, RespondsAsync(() => client.GetSubscriber().PingAsync(), clock, cancellationToken), clock, cancellationToken);
+
+    /// <summary>Probes only the connections to the servers. The pub/sub connection is skipped, because a ping would open it.</summary>
+    public static Task<ClientHealth> ProbeServersAsync(IConnectionMultiplexer client, MonotonicClock clock, CancellationToken cancellationToken) =>
+        ProbeAsync(client, Task.FromResult(true), clock, cancellationToken);
+
+    private static async Task<ClientHealth> ProbeAsync(
+        IConnectionMultiplexer client, Task<bool> messages, MonotonicClock clock, CancellationToken cancellationToken)
+    {
+        var servers = client.GetServers().Select(server => (
+            Server: server,
+            Ping: RespondsAsync(() => server.PingAsync(), clock, cancellationToken),
+            Role: ServerQuery.IsPrimaryAsync(server, clock, cancellationToken))).ToList();
+        var health = new ClientHealth();
+        if (await messages.ConfigureAwait(false))
+            health._responsive.Add(Messages);
+        foreach (var (server, ping, role) in servers)
+        {
+            if (!await ping.ConfigureAwait(false))
+                continue;
+            health._responsive.Add(EndPointText.Format(server.EndPoint));
+            var isPrimary = await role.ConfigureAwait(false);
+            health.HasPrimary |= isPrimary;
+            health.MissesPromotion |= isPrimary && server.IsReplica;
+        }
+
+        health._allResponded = health._responsive.Count > servers.Count;
+        health.MissesCluster = ClientView.MissesCluster(client);
+        return health;
+    }
+
+    // An error reply also proves that the connection works. If the client itself rejects the command, a new client would reject it too.
+    private static async Task<bool> RespondsAsync(Func<Task<TimeSpan>> ping, MonotonicClock clock, CancellationToken cancellationToken) =>
+        (await ServerQuery.SendAsync(ping, clock, cancellationToken).ConfigureAwait(false)).Failure
+            is null or RedisCommandException or (RedisException and not RedisConnectionException);
+}

@@ -1,0 +1,181 @@
+using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Threads;
+using RedisLocking.Diagnostics;
+using RedisLocking.Timing;
+using StackExchange.Redis;
+
+namespace RedisLocking.Connections;
+
+/// <summary>
+/// Replaces a library-managed client if a new client works better. A client doesn't recover automatically in these cases:
+/// <list type="bullet">
+/// <item>After a failover behind one DNS name, it stays connected to the previous primary. Only a new connection resolves the name again.</item>
+/// <item>It treats a promoted Cluster node as a replica for up to a minute.</item>
+/// <item>It reconnects with expired credentials.</item>
+/// <item>It doesn't recognize a Cluster that was down when the client was created.</item>
+/// <item>It loses a connection that is opened while the previous one is still closing, and might then report forever that it's connected.</item>
+/// <item>Its server disappears without closing the connection. The client then waits for as long as TCP retransmits.</item>
+/// </list>
+/// </summary>
+/// <remarks>
+/// The client is in one of three states.
+/// <list type="bullet">
+/// <item><b>Trusted</b>: nothing is checked. A failed connection, or a call that finds no primary or gets no reply, makes the client suspected.</item>
+/// <item><b>Suspected</b>: the client gets one second to recover, unless it clearly can't. Then each of its connections is probed. If all of them
+/// respond, and one server is a primary, the client is trusted again. Otherwise, it's compared with new clients.</item>
+/// <item><b>Compared</b>: in each round, the client is probed again, and a new candidate client connects. A candidate that reaches a primary and
+/// works better replaces the client for new calls and subscriptions. The previous client is closed after <see cref="DrainTimeout"/>, so that its
+/// calls can complete. A call that fails at that point might have run. If both reach a primary and the candidate is no better, the missing servers
+/// are down, and the client is trusted. Otherwise, another round follows with a new candidate, because the DNS record or the password might have
+/// changed.</item>
+/// </list>
+/// With Sentinels, <see cref="PrimaryFollower"/> has this responsibility instead. An application-managed client is never replaced.
+/// </remarks>
+internal sealed class ClientMonitor : IAsyncDisposable
+{
+    // A candidate whose packets are dropped waits for its connectTimeout. Later ones must not wait for it, because the DNS record might have changed.
+    private const int MaxCandidates = 8;
+
+    private static readonly TimeSpan RoundDuration = ServerQuery.ReplyTimeout;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly List<Task<IConnectionMultiplexer>> _candidates = [];
+    private readonly BackgroundCheck _check;
+    private readonly ClientFactory _factory;
+    private readonly Func<IConnectionMultiplexer?> _current;
+    private readonly Func<IConnectionMultiplexer, bool> _moveTo;
+    private readonly MonotonicClock _clock;
+    private readonly ILogger _logger;
+    private Task _closingPrevious = Task.CompletedTask;
+    private string? _loggedFailure;
+
+    public ClientMonitor(
+        ClientFactory factory, Func<IConnectionMultiplexer?> current, Func<IConnectionMultiplexer, bool> moveTo, MonotonicClock clock, ILogger logger)
+    {
+        _factory = factory;
+        _current = current;
+        _moveTo = moveTo;
+        _clock = clock;
+        _logger = logger;
+        _check = new BackgroundCheck(WatchAsync);
+    }
+
+    /// <summary>Reports a problem with a connection or a call. Every failed call is reported here.</summary>
+    public void Suspect() => _check.Request();
+
+    /// <summary>
+    /// Checks a newly opened client. If its first connection attempts failed, it raises no event, and a pub/sub client makes no call that could fail.
+    /// </summary>
+    public void OnOpened(IConnectionMultiplexer client)
+    {
+        if (!client.IsConnected || ClientView.MissesCluster(client))
+            Suspect();
+    }
+
+    /// <summary>Checks a client that has reconnected. Its calls might succeed even though it doesn't recognize a Cluster.</summary>
+    public void OnRestored()
+    {
+        _factory.ClearFailure();
+        if (_current() is { } client && ClientView.MissesCluster(client))
+            Suspect();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _check.DisposeAsync().ConfigureAwait(false);
+        await _closingPrevious.ConfigureAwait(false);
+    }
+
+    private async Task WatchAsync(CancellationToken closing)
+    {
+        var deadline = _clock.Now + RoundDuration;
+        do
+            await PauseAsync(PollInterval, closing).ConfigureAwait(false);
+        while (_clock.Now < deadline && !closing.IsCancellationRequested && !CannotRecover());
+
+        while (!closing.IsCancellationRequested && !await RunRoundAsync(closing).ConfigureAwait(false))
+            LogFailure();
+
+        _loggedFailure = null;
+        foreach (var candidate in _candidates)
+            _ = ClientClosing.AbortAsync(candidate);
+        _candidates.Clear();
+    }
+
+    // A client reconnects immediately after its connection is closed. If it's still disconnected, its credentials might have expired.
+    private bool CannotRecover()
+    {
+        if (_current() is not { } client)
+            return false;
+        return client.IsConnected ? ClientView.HasOnlyReplicas(client) || ClientView.MissesCluster(client) : _factory.CanCredentialsChange;
+    }
+
+    /// <summary>Runs one round of probing. Returns false if another round is needed.</summary>
+    private async Task<bool> RunRoundAsync(CancellationToken closing)
+    {
+        if (_current() is not { } client)
+            return true;
+        var health = await ClientHealth.ProbeAsync(client, _clock, closing).ConfigureAwait(false);
+        if (health.IsHealthy || closing.IsCancellationRequested)
+            return true;
+
+        if (_candidates.Count < (health.HasPrimary ? 1 : MaxCandidates))
+            _candidates.Add(_factory.ConnectAsync(attempts: 1));
+        var round = PauseAsync(RoundDuration, closing);
+        while (await Task.WhenAny([.. _candidates, round]).ConfigureAwait(false) is Task<IConnectionMultiplexer> candidate)
+        {
+            _candidates.Remove(candidate);
+            var candidateHealth = candidate.IsCompletedSuccessfully
+                ? await ClientHealth.ProbeAsync(candidate.Result, _clock, closing).ConfigureAwait(false)
+                : ClientHealth.None;
+            if (candidateHealth.IsBetterThan(health) && TryReplace(client, candidate.Result, health, closing))
+                return true;
+            _ = ClientClosing.AbortAsync(candidate);
+            if (candidateHealth.HasPrimary)
+                return true;
+        }
+
+        return false;
+    }
+
+    private bool TryReplace(IConnectionMultiplexer previous, IConnectionMultiplexer candidate, ClientHealth health, CancellationToken closing)
+    {
+        using var critical = TimeCritical.Enter();
+        var reason = health switch
+        {
+            { HasOnlyReplicas: true } => "it reached no primary",
+            { MissesCluster: true } => "it did not recognize the Cluster",
+            { MissesPromotion: true } => "it treated a promoted server as a replica",
+            _ when _factory.CanCredentialsChange => "it did not reconnect; the new one has the current credentials",
+            _ => null,
+        };
+        if (!_moveTo(candidate))
+            return false;
+        if (reason is null && _logger.IsEnabled(LogLevel.Warning))
+            _logger.ClientReplaced(ClientView.FormatEndPoints(candidate));
+        else if (reason is not null && _logger.IsEnabled(LogLevel.Information))
+            _logger.ClientRenewed(ClientView.FormatEndPoints(candidate), reason);
+        _closingPrevious = _closingPrevious.IsCompleted ? ClosePreviousAsync(previous, closing) : Task.WhenAll(_closingPrevious, ClosePreviousAsync(previous, closing));
+        return true;
+    }
+
+    private void LogFailure()
+    {
+        using var critical = TimeCritical.Enter();
+        if (_factory.FailureReason is not { } failure || failure == _loggedFailure)
+            return;
+
+        _loggedFailure = failure;
+        _logger.NewClientFailed(failure);
+    }
+
+    private async Task ClosePreviousAsync(IConnectionMultiplexer previous, CancellationToken closing)
+    {
+        await PauseAsync(DrainTimeout, closing).ConfigureAwait(false);
+        await previous.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
+    }
+
+    private async Task PauseAsync(TimeSpan pause, CancellationToken closing) =>
+        await Task.Delay(pause, _clock.Provider, closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+}

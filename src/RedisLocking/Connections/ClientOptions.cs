@@ -1,0 +1,93 @@
+using System.Net;
+using RedisLocking.Configuration;
+using StackExchange.Redis;
+
+namespace RedisLocking.Connections;
+
+/// <summary>
+/// Creates the options for library-managed clients from a connection string. With <c>serviceName=…</c>, its servers are Sentinels, as in
+/// StackExchange.Redis.
+/// </summary>
+internal static class ClientOptions
+{
+    private const int SentinelPort = 26379;
+
+    // A restarted server is used again within half a second. By default, the client waits 2.5 s or more between attempts.
+    private const int ReconnectMilliseconds = 500;
+
+    // This exceeds the maximum OperationDeadline, because the engine enforces the deadline of a call itself.
+    private const int ClientTimeoutMilliseconds = 90_000;
+
+    // A client that isn't allowed to subscribe doesn't open a pub/sub connection.
+    private static readonly CommandMap WithoutMessages = CommandMap.Create(["SUBSCRIBE"], available: false);
+
+    public static ConfigurationOptions Parse(string connectionString) => ApplyRequiredSettings(ConnectionString.Read(connectionString));
+
+    /// <summary>Sets the options that the engine depends on, overriding the application's values.</summary>
+    public static ConfigurationOptions ApplyRequiredSettings(ConfigurationOptions options)
+    {
+        options.AbortOnConnectFail = false;
+
+        // Scripts and Sentinels publish on channels without a prefix. A client with a prefix would subscribe to other channels.
+        options.ChannelPrefix = default;
+        options.ClientName ??= "RedisLocking";
+
+        // A queued call might run after its caller has timed out. A call that fails immediately can be retried, even on another primary.
+        options.BacklogPolicy = BacklogPolicy.FailFast;
+        options.ReconnectRetryPolicy = new LinearRetry(ReconnectMilliseconds);
+        options.AsyncTimeout = Math.Max(options.AsyncTimeout, ClientTimeoutMilliseconds);
+
+        // The search for the primary needs INFO. Client 3.x sends INFO only with AllowAdmin. The permissions of the Redis user still apply.
+        options.AllowAdmin = true;
+        return options;
+    }
+
+    /// <summary>Returns the channel prefix in the connection string. Library-managed clients don't use it.</summary>
+    public static string GetChannelPrefix(string connectionString) => (string?)ConnectionString.Read(connectionString).ChannelPrefix ?? "";
+
+    /// <summary>Creates the options for a connection to one Sentinel, with the same password and TLS settings as the servers.</summary>
+    public static ConfigurationOptions ForSentinel(ConfigurationOptions options, EndPoint sentinel)
+    {
+        var copy = CloneFor(options, sentinel);
+        copy.CommandMap = CommandMap.Sentinel;
+        copy.ConfigurationChannel = "";
+        copy.DefaultDatabase = null;
+        return copy;
+    }
+
+    /// <summary>Creates the options for a connection to only the primary that the Sentinels have selected.</summary>
+    public static ConfigurationOptions ForPrimary(ConfigurationOptions options, EndPoint primary) => CloneFor(options, primary);
+
+    /// <summary>Creates the options for a client that receives no pub/sub messages and doesn't depend on the thread pool.</summary>
+    public static ConfigurationOptions WithThreads(ConfigurationOptions options, EndPoint[] endPoints)
+    {
+        var copy = CloneFor(options, endPoints);
+        copy.ConfigurationChannel = "";
+        if (copy.CommandMap == CommandMap.Default)
+            copy.CommandMap = WithoutMessages;
+
+        // An HTTP proxy in the connection string is also a tunnel, and must not be replaced.
+        copy.Tunnel ??= new ClientThreads();
+        return copy;
+    }
+
+    public static IEnumerable<EndPoint> GetSentinels(ConfigurationOptions options) => options.EndPoints.Select(WithPort);
+
+    private static ConfigurationOptions CloneFor(ConfigurationOptions options, params EndPoint[] endPoints)
+    {
+        var copy = options.Clone();
+        copy.EndPoints.Clear();
+        foreach (var endPoint in endPoints)
+            copy.EndPoints.Add(endPoint);
+        copy.ServiceName = null;
+        copy.TieBreaker = "";
+        return copy;
+    }
+
+    private static EndPoint WithPort(EndPoint endPoint) => endPoint switch
+    {
+        DnsEndPoint { Port: 0 } named => new DnsEndPoint(named.Host, SentinelPort),
+        IPEndPoint { Port: 0 } address => new IPEndPoint(address.Address, SentinelPort),
+        _ => endPoint,
+    };
+}

@@ -1,0 +1,65 @@
+using System.Security.Authentication;
+using RedisLocking.Configuration;
+using StackExchange.Redis;
+
+namespace RedisLocking.Connections;
+
+/// <summary>
+/// Determines whether Redis rejected the login of a new client. A client records only its first failure after it was last connected. If the
+/// server closes a connection and then rejects the next login, only a new client reveals the rejection.
+/// </summary>
+internal static class LoginFailure
+{
+    /// <summary>The message for when Redis accepts the login, but rejects the command with which the client tests the connection.</summary>
+    public const string HandshakeRejected = "the Redis user lacks a permission, +@connection, without which no client can connect";
+
+    // The client completes its connection attempt just before it records the failure. This is real time, because an injected clock might be frozen.
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+    private const int MaxPolls = 10;
+
+    /// <summary>Describes the rejection. Returns null if the client is connected or failed for another reason.</summary>
+    public static async Task<string?> ExplainAsync(IConnectionMultiplexer client, ClientCredentials credentials, string? password)
+    {
+        for (var polls = 0; polls < MaxPolls && !client.IsConnected; polls++)
+        {
+            if (await GetRecordedFailureAsync(client).ConfigureAwait(false) is { } failure)
+                return Explain(failure, credentials, password);
+            await Task.Delay(PollInterval, TimeProvider.System).ConfigureAwait(false);
+        }
+
+        return null;
+    }
+
+    // Without a connection, a call fails immediately, and its inner exception is the recorded failure.
+    private static async Task<Exception?> GetRecordedFailureAsync(IConnectionMultiplexer client)
+    {
+        try
+        {
+            await client.GetServers()[0].PingAsync().WaitAsync(PollInterval, TimeProvider.System).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception error)
+        {
+            return error.InnerException;
+        }
+    }
+
+    private static string? Explain(Exception? failure, ClientCredentials credentials, string? password) => failure switch
+    {
+        null => null,
+        AuthenticationException => $"the TLS handshake with Redis failed ({failure.Message.TrimEnd('.')})",
+        _ when failure.Message.Contains("NOAUTH", StringComparison.Ordinal) =>
+            $"Redis rejected the login, because the user or the password from {credentials.Source} is missing, wrong or expired"
+            + GetAdvice(credentials, password),
+        _ when failure.Message.Contains("NOPERM", StringComparison.Ordinal) => HandshakeRejected,
+        _ => Explain(failure.InnerException, credentials, password),
+    };
+
+    private static string GetAdvice(ClientCredentials credentials, string? password) => password switch
+    {
+        _ when !credentials.AreFromConnectionString => "",
+        null or "" => " (set password=… in the connection string)",
+        ['"', .., '"'] or ['\'', .., '\''] => " (the quotes were sent as part of the password; set password=… without them unless it has a comma)",
+        _ => " (set password=… and user=… to the current credentials)",
+    };
+}

@@ -1,0 +1,68 @@
+using System.Net;
+using StackExchange.Redis;
+
+namespace RedisLocking.Connections;
+
+/// <summary>Represents a server that the Sentinels reported as the primary, with a dedicated connection.</summary>
+internal sealed class PrimaryCandidate(ClientFactory factory) : IAsyncDisposable
+{
+    private readonly Task<IConnectionMultiplexer> _connecting = factory.ConnectAsync();
+    private Task<bool> _query = Task.FromResult(false);
+    private bool _wasReplica;
+
+    public ClientFactory Factory => factory;
+
+    public EndPoint EndPoint => factory.Options.EndPoints[0];
+
+    /// <summary>Gets the client. Read this property only after the server has responded once.</summary>
+    public IConnectionMultiplexer Multiplexer => _connecting.Result;
+
+    /// <summary>
+    /// Gets whether the first connection attempt has completed and the client is now disconnected. When a Sentinel promotes a server, it closes
+    /// that server's client connections.
+    /// </summary>
+    public bool IsDisconnected => _connecting is { IsCompleted: true } connected && (!connected.IsCompletedSuccessfully || !connected.Result.IsConnected);
+
+    /// <summary>Gets the reason why the server rejected the role query, or null if it didn't.</summary>
+    public string? RejectionReason { get; private set; }
+
+    /// <summary>Queries whether the server is a primary. Returns false while it isn't connected. Concurrent callers share one query.</summary>
+    public Task<bool> IsPrimaryAsync()
+    {
+        if (_query.IsCompleted)
+            _query = QueryRoleAsync();
+        return _query;
+    }
+
+    public ValueTask DisposeAsync() => new(ClientClosing.AbortAsync(_connecting));
+
+    private async Task<bool> QueryRoleAsync()
+    {
+        try
+        {
+            var multiplexer = await _connecting.ConfigureAwait(false);
+            if (!multiplexer.IsConnected)
+                return false;
+
+            var info = (string?)await multiplexer.GetDatabase().ExecuteAsync("INFO", "replication").ConfigureAwait(false);
+            RejectionReason = null;
+            if (info?.Contains("role:master", StringComparison.Ordinal) != true)
+            {
+                _wasReplica = true;
+                return false;
+            }
+
+            // The client would treat the server as a replica until it reads the configuration again.
+            if (_wasReplica)
+                await multiplexer.ConfigureAsync().ConfigureAwait(false);
+            _wasReplica = false;
+            return true;
+        }
+        catch (Exception error)
+        {
+            if (error is RedisServerException && error.Message.StartsWith("NOPERM", StringComparison.Ordinal))
+                RejectionReason = $"the Redis user lacks a permission, +info; Redis answered '{error.Message}'";
+            return false;
+        }
+    }
+}

@@ -1,0 +1,106 @@
+using Microsoft.Extensions.Logging;
+using RedisLocking.Configuration;
+using RedisLocking.Core.Threads;
+using RedisLocking.Diagnostics;
+using RedisLocking.Timing;
+using StackExchange.Redis;
+
+namespace RedisLocking.Connections;
+
+// This part creates a library-managed client and keeps it connected to the primary.
+internal sealed partial class RedisConnection
+{
+    /// <summary>
+    /// Gets a reason for failed calls that the client's own errors don't reveal, or null if there is none. Examples are a rejected login, a
+    /// failed setup, and outdated information about the servers.
+    /// </summary>
+    public string? Diagnosis
+    {
+        get
+        {
+            if (Current is not { } client)
+                return GetFailureReason();
+
+            var isFullyConnected = client.GetServers().All(static server => server.IsConnected);
+            if (!isFullyConnected && GetFailureReason() is { } setupFailure)
+                return setupFailure;
+            return Follower is null ? ClientView.Diagnose(client, _ownsClient) : null;
+        }
+    }
+
+    /// <summary>
+    /// Gets the client for renewals and synchronous calls while the thread pool is blocked, or null for an application-managed client.
+    /// </summary>
+    public SpareClient? Spare { get; private init; }
+
+    /// <summary>Gets the object that finds the primary through Sentinels, or null if there are no Sentinels.</summary>
+    private PrimaryFollower? Follower { get; init; }
+
+    /// <summary>Gets the object that replaces a faulty client, or null for an application-managed client or with Sentinels.</summary>
+    private ClientMonitor? HealthMonitor { get; init; }
+
+    /// <summary>Gets the object that detects a demoted primary, or null if <see cref="HealthMonitor"/> is null.</summary>
+    private RoleCheck? Role { get; init; }
+
+    /// <summary>Gets a function that returns the reason why a new client couldn't be configured or authenticated.</summary>
+    private Func<string?> GetFailureReason { get; init; } = static () => null;
+
+    public static RedisConnection Create(string connectionString, MonotonicClock clock, ILogger logger, ClientCredentials credentials = default)
+    {
+        var parsed = ConnectionString.Parse(connectionString);
+        if (parsed.IsMalformed)
+            logger.InvalidSetting($"{nameof(RedisLockOptions.ConnectionString)} {ParsedConnectionString.MalformedPart}");
+        return Create(new ClientFactory(ClientOptions.ApplyRequiredSettings(parsed.Options), credentials.For(connectionString), clock), clock, logger);
+    }
+
+    public static RedisConnection Create(ClientFactory factory, MonotonicClock clock, ILogger logger)
+    {
+        var hasSentinels = !string.IsNullOrEmpty(factory.Options.ServiceName) && factory.Options.EndPoints.Count > 0;
+        var connection = hasSentinels ? CreateWithSentinels(factory, clock, logger) : CreateMonitored(factory, clock, logger);
+        connection.WhenOpened(connection.Spare!.Follow);
+        connection.WhenRestored(connection.Spare.Suspect);
+        return connection;
+    }
+
+    /// <summary>
+    /// Returns the client for a call from the current thread. A <see cref="BlockedThread"/> gets the spare client if it's usable, because that
+    /// client receives replies without the thread pool.
+    /// </summary>
+    /// <param name="client">The result of <see cref="OpenAsync"/>.</param>
+    public IConnectionMultiplexer SelectClient(IConnectionMultiplexer client) => BlockedThread.Current is null ? client : Spare?.FindSubstitute(client) ?? client;
+
+    /// <summary>Checks that a library-managed client is still connected to a primary. Calls do this automatically, but subscriptions don't.</summary>
+    public void CheckRole()
+    {
+        if (Current is { } multiplexer)
+            Role?.OnUsed(multiplexer);
+    }
+
+    private static RedisConnection CreateWithSentinels(ClientFactory factory, MonotonicClock clock, ILogger logger)
+    {
+        var follower = new PrimaryFollower(factory, clock, logger);
+        var connection = new RedisConnection(follower.OpenAsync, () => factory.Options.DefaultDatabase ?? 0, ownsClient: true, clock, logger)
+        {
+            Follower = follower,
+            Spare = new SpareClient(factory, clock),
+            GetFailureReason = () => follower.FailureReason,
+        };
+        follower.OnMoved = connection.MoveTo;
+        return connection;
+    }
+
+    private static RedisConnection CreateMonitored(ClientFactory factory, MonotonicClock clock, ILogger logger)
+    {
+        RedisConnection connection = null!;
+        connection = new RedisConnection(() => factory.ConnectAsync(), () => factory.Options.DefaultDatabase ?? 0, ownsClient: true, clock, logger)
+        {
+            HealthMonitor = new ClientMonitor(factory, () => connection.Current, multiplexer => connection.MoveTo(multiplexer), clock, logger),
+            Role = new RoleCheck(() => connection.SearchForPrimary(), clock),
+            Spare = new SpareClient(factory, clock),
+            GetFailureReason = () => factory.FailureReason,
+        };
+        connection.WhenOpened(connection.HealthMonitor.OnOpened);
+        connection.WhenRestored(connection.HealthMonitor.OnRestored);
+        return connection;
+    }
+}

@@ -1,0 +1,76 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace RedisLocking.Abstractions.Tests.Templates;
+
+[Tier.Unit]
+public sealed class FormatAnyValueTests
+{
+    private static readonly LockTemplate Pair = LockTemplate.Parse("pair:{a}:{b}");
+    private static readonly string[] Parts = ["a", "B", "{", "}", "%", ":", "\t", "\0", "é", "\U0001F600", "\uD800", "\uFFFE"];
+    private static readonly int[] Repetitions = [1, 1, 100, 400];
+
+    [Theory]
+    [InlineData("pair:{a}:{b}")]
+    [InlineData("pair:{a|trim|lower}:{b|upper|hash}")]
+    public void FormatAnyValue_accepts_every_value_and_matches_Format_for_valid_values(string text)
+    {
+        var template = LockTemplate.Parse(text);
+
+        foreach (var (a, b) in Pairs())
+        {
+            var name = template.FormatAnyValue(a, b);
+            if (Record.Exception(() => template.Format(a, b)) is not LockTemplateValueException)
+                name.ShouldBe(template.Format(a, b));
+        }
+    }
+
+    [Fact]
+    public void Different_values_produce_different_lock_names()
+    {
+        var valid = Pairs().Where(pair => IsUnicode(pair.A) && IsUnicode(pair.B)).Distinct().ToList();
+
+        valid.Select(pair => Pair.FormatAnyValue(pair.A, pair.B)).Distinct().Count().ShouldBe(valid.Count);
+    }
+
+    [Theory]
+    [InlineData("{ada}")]
+    [InlineData("a\tda")]
+    public void FormatAnyValue_escapes_braces_and_control_characters_like_LockName_Format(string value) => Pair.FormatAnyValue(value, "b").ShouldBe(LockName.Format($"pair:{value}:b"));
+
+    // Processes of different versions rely on this name for mutual exclusion, so it must never change.
+    [Fact]
+    public void Long_lock_name_ends_with_the_hash_of_the_name_after_modifiers_are_applied()
+    {
+        var whole = $"user:{new string('a', 2000)}";
+        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(whole)));
+
+        LockTemplate.Parse("user:{name|lower}").FormatAnyValue(new string('A', 2000)).Value.ShouldBe($"{whole[..200]}%%{hash}");
+    }
+
+    [Fact]
+    public void FormatAnyValue_throws_for_a_missing_value() => Should.Throw<LockTemplateValueException>(() => Pair.FormatAnyValue("a", " "));
+
+    [Fact]
+    public void AcceptAnyValue_makes_missing_values_proceed_unless_Reject_is_set_explicitly()
+    {
+        var policies = new LockPolicies { AcceptAnyValue = true }
+            .Add("patient", new LockPolicy { Wait = TimeSpan.FromSeconds(1) })
+            .Add("strict", new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Reject });
+
+        policies.For(new("a")).WhenValueIsMissing.ShouldBe(WhenValueIsMissing.Proceed);
+        policies.For(new("a") { Policy = "patient" }).WhenValueIsMissing.ShouldBe(WhenValueIsMissing.Proceed);
+        policies.For(new("a") { Policy = "strict" }).WhenValueIsMissing.ShouldBe(WhenValueIsMissing.Reject);
+        policies.For(new("a") { WhenValueIsMissing = WhenValueIsMissing.Reject }).WhenValueIsMissing.ShouldBe(WhenValueIsMissing.Reject);
+    }
+
+    private static IEnumerable<(string A, string B)> Pairs()
+    {
+        var random = new Random(72);
+        return Enumerable.Range(0, 1000).Select(_ => (Value(), Value()));
+
+        string Value() => "x" + string.Concat(Enumerable.Repeat(string.Concat(random.GetItems(Parts, random.Next(5))), random.GetItems(Repetitions, 1)[0]));
+    }
+
+    private static bool IsUnicode(string value) => !value.Contains('\uD800', StringComparison.Ordinal) && !value.Contains('\uFFFE', StringComparison.Ordinal);
+}

@@ -1,0 +1,133 @@
+using System.Collections.Concurrent;
+
+namespace RedisLocking.AspNetCore.Tests.Hosting;
+
+/// <summary>An in-memory lock provider that records its calls, and lets a test simulate outages, delayed releases, and lost leases.</summary>
+internal sealed class FakeLockProvider : ILockProvider, IDisposable
+{
+    private readonly InMemoryLockProvider _locks = new();
+
+    /// <summary>The idempotency store, which isn't affected by <see cref="IsDown"/>.</summary>
+    public IAnswerStore ResponseStore => _locks.Answers;
+
+    /// <summary>The names of all acquired locks, in order.</summary>
+    public ConcurrentQueue<string> Acquired { get; } = new();
+
+    /// <summary>The wait time and the options of each acquire attempt.</summary>
+    public ConcurrentQueue<(TimeSpan Wait, LeaseOptions? Options)> Attempts { get; } = new();
+
+    /// <summary>The number of released locks.</summary>
+    public int Released => _released;
+
+    /// <summary>Whether acquire attempts throw <see cref="LockUnavailableException"/>.</summary>
+    public bool IsDown { get; set; }
+
+    /// <summary>Whether an acquisition completes asynchronously, as it does with Redis.</summary>
+    public bool AcquiresAsynchronously { get; set; }
+
+    /// <summary>Whether a release throws <see cref="LockUnavailableException"/>.</summary>
+    public bool ReleaseFails { get; set; }
+
+    /// <summary>The task that each release waits for.</summary>
+    public Task ReleaseGate { get; set; } = Task.CompletedTask;
+
+    /// <summary>Completes when the first release starts.</summary>
+    public Task ReleaseStarted => _releaseStarted.Task;
+
+    private readonly TaskCompletionSource _releaseStarted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentDictionary<string, FakeLease> _held = new();
+    private int _released;
+
+    public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => new FakeLock(this, _locks.Mutex(name, options), options);
+
+    public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => new FakeLock(this, _locks.ReadLock(name, options), options);
+
+    public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) => new FakeLock(this, _locks.WriteLock(name, options), options);
+
+    public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) =>
+        new FakeLock(this, _locks.Semaphore(name, permits, options), options);
+
+    public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
+    {
+        var fakeLocks = locks.Cast<FakeLock>().ToList();
+        return new FakeLock(this, _locks.AllOf(fakeLocks.ConvertAll(part => part.Inner)), fakeLocks[0].Options);
+    }
+
+    /// <summary>Signals to the holder of the lock that its lease is lost.</summary>
+    public void Lose(string name) => _held[name].Lose();
+
+    /// <summary>Determines whether any caller holds the lock.</summary>
+    public async Task<bool> IsHeldAsync(string name)
+    {
+        await using var lease = await _locks.Mutex(name).TryAcquireAsync();
+        return lease is null;
+    }
+
+    public void Dispose() => _locks.Dispose();
+
+    private sealed class FakeLock(FakeLockProvider owner, IDistributedLock inner, LeaseOptions? options) : IDistributedLock
+    {
+        public IDistributedLock Inner => inner;
+
+        public LeaseOptions? Options => options;
+
+        public LockName Name => inner.Name;
+
+        public async ValueTask<ILockLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default)
+        {
+            owner.Attempts.Enqueue((wait, options));
+            if (owner.AcquiresAsynchronously)
+                await Task.Yield();
+            if (owner.IsDown)
+                throw new LockUnavailableException(Name, $"The store of '{Name}' is down.");
+            return await inner.TryAcquireAsync(wait, cancellationToken) is { } lease ? RecordAcquisition(lease) : null;
+        }
+
+        public async ValueTask<ILockLease> AcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) =>
+            await TryAcquireAsync(wait, cancellationToken) ?? throw new LockConflictException(Name, wait);
+
+        private FakeLease RecordAcquisition(ILockLease lease)
+        {
+            foreach (var part in lease.Parts.DefaultIfEmpty(lease))
+                owner.Acquired.Enqueue(part.Name.Value);
+            return owner._held[Name.Value] = new FakeLease(owner, lease);
+        }
+    }
+
+    private sealed class FakeLease(FakeLockProvider owner, ILockLease inner) : ILockLease
+    {
+        private readonly CancellationTokenSource _lost = new();
+
+        public LockName Name => inner.Name;
+
+        public string LeaseId => inner.LeaseId;
+
+        public FencingToken FencingToken => inner.FencingToken;
+
+        public CancellationToken Lost => _lost.Token;
+
+        public IReadOnlyList<ILockLease> Parts => inner.Parts;
+
+        public void Lose() => _lost.Cancel();
+
+        public void ThrowIfLost()
+        {
+            if (_lost.IsCancellationRequested)
+                throw new LockLostException(Name, $"The lease of '{Name}' is lost.");
+            inner.ThrowIfLost();
+        }
+
+        public async ValueTask<bool> ReleaseAsync()
+        {
+            owner._releaseStarted.TrySetResult();
+            await owner.ReleaseGate;
+            Interlocked.Add(ref owner._released, Math.Max(1, Parts.Count));
+            await inner.ReleaseAsync();
+            return owner.ReleaseFails
+                ? throw new LockUnavailableException(Name, $"The release of '{Name}' timed out.")
+                : !_lost.IsCancellationRequested;
+        }
+
+        public async ValueTask DisposeAsync() => await ReleaseAsync();
+    }
+}

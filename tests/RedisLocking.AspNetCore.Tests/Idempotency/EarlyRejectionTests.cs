@@ -1,0 +1,152 @@
+using Microsoft.AspNetCore.Antiforgery;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Pages;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>Tests that a request that is rejected before its handler runs can be corrected and retried with the same key.</summary>
+[Tier.Unit]
+public sealed class EarlyRejectionTests
+{
+    private const string TokenField = "__RequestVerificationToken";
+
+    private int _runs;
+
+    public static MatrixTheoryData<string, bool, bool> Forms => new(["minimal", "forms/join", "team"], [false, true], [false, true]);
+
+    [Theory]
+    [MemberData(nameof(Forms))]
+    public async Task Form_runs_after_an_antiforgery_failure_and_is_replayed_with_a_different_antiforgery_token(string path, bool isMultipart, bool atMostOnce)
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app =>
+            {
+                app.UseAntiforgery();
+                app.MapGet("/token", (HttpContext context, IAntiforgery antiforgery) => antiforgery.GetAndStoreTokens(context).RequestToken);
+                app.MapPost("/minimal", ([FromForm] string team) => team).RequireIdempotency();
+                app.MapControllers().RequireIdempotency();
+                app.MapRazorPages().RequireIdempotency();
+            },
+            services =>
+            {
+                services.AddEndpointLocking(idempotency: options => options.DefaultPolicy = new IdempotencyPolicy { AtMostOnce = atMostOnce });
+                services.AddControllersWithViews().AddApplicationPart(typeof(FormsController).Assembly);
+                OnlyPages.Add("/Team")(services);
+            },
+            onKestrel: true);
+
+        (await SendAsync("stale", "red").StatusAsync()).ShouldBe(400);
+        using var first = await SendAsync(await app.Http.GetStringAsync("token"), "red");
+        using var second = await SendAsync(await app.Http.GetStringAsync("token"), "red");
+
+        (first.IsSuccessStatusCode, first.IsReplay(), second.IsReplay()).ShouldBe((true, false, true));
+        (await second.Content.ReadAsStringAsync()).ShouldContain("red");
+        (await SendAsync(await app.Http.GetStringAsync("token"), "blue").StatusAsync()).ShouldBe(422);
+
+        Task<HttpResponseMessage> SendAsync(string token, string team) => app.Http.PostWithAsync(path, isMultipart
+            ? new MultipartFormDataContent { { new StringContent(team), "team" }, { new StringContent(token), TokenField } }
+            : new FormUrlEncodedContent([new("team", team), new(TokenField, token)]));
+    }
+
+    [Theory]
+    [InlineData("middleware", 403)]
+    [InlineData("lock", 400)]
+    [InlineData("binder", 400)]
+    [InlineData("filter", 403)]
+    [InlineData("forms/tenant", 400)]
+    public async Task Request_rejected_for_a_missing_header_runs_when_retried_with_the_header(string path, int status)
+    {
+        await using var app = await IdempotentApp.StartAsync(
+            app =>
+            {
+                app.Use((context, next) => context.Request.Path == "/middleware" && !HasTenant(context) ? Results.StatusCode(403).ExecuteAsync(context) : next(context));
+                var group = app.MapGroup("").RequireIdempotency();
+                group.MapControllers();
+                group.MapPost("/middleware", () => "ada");
+                group.MapPost("/lock", () => "ada").RequireLock("tenant:{header:Tenant}");
+                group.MapPost("/binder", ([FromHeader] string tenant) => tenant);
+                group.MapPost("/filter", () => "ada").AddEndpointFilter(async (call, next) =>
+                {
+                    if (HasTenant(call.HttpContext))
+                        return await next(call);
+                    call.HttpContext.DoNotKeepAnswer();
+                    return Results.StatusCode(403);
+                });
+            },
+            services: services => services.AddControllers().AddApplicationPart(typeof(FormsController).Assembly));
+
+        (await app.Http.PostWithAsync(path, null).StatusAsync()).ShouldBe(status);
+        (await app.Http.PostWithAsync(path, null, "Tenant: ada").TextAsync()).ShouldBe("ada");
+
+        static bool HasTenant(HttpContext context) => context.Request.Headers.ContainsKey("Tenant");
+    }
+
+    [Theory]
+    [InlineData("handler")]
+    [InlineData("forms/refuse")]
+    [InlineData("middleware")]
+    [InlineData("redirect")]
+    [InlineData("not-routed")]
+    public async Task Handler_rejections_and_successful_middleware_responses_are_stored(string path)
+    {
+        var manualEndpoint = new Endpoint(context => Results.NotFound().ExecuteAsync(context), new EndpointMetadataCollection(new IdempotentAttribute()), "by hand");
+        await using var app = await TestApp.StartBareAsync(
+            app =>
+            {
+                app.Use((context, next) =>
+                {
+                    context.SetEndpoint(context.GetEndpoint() ?? manualEndpoint);
+                    return next(context);
+                });
+                app.UseIdempotency();
+                app.Use((context, next) => context.Request.Path == "/middleware" ? context.Response.WriteAsync($"Run {++_runs}") : next(context));
+                app.MapPost("/handler", ([FromHeader(Name = IdempotentApp.Header)] string key, [FromHeader] string? optional) => Results.BadRequest()).RequireIdempotency();
+                app.Use((context, next) => context.Request.Path == "/redirect" ? Results.Redirect("/done").ExecuteAsync(context) : next(context));
+                app.MapPost("/middleware", () => "").RequireIdempotency();
+                app.MapPost("/redirect", () => "").RequireIdempotency();
+                app.MapControllers().RequireIdempotency();
+            },
+            services => services.AddIdempotency().AddControllers().AddApplicationPart(typeof(FormsController).Assembly));
+
+        using var first = await app.Http.PostWithAsync(path, null);
+        using var second = await app.Http.PostWithAsync(path, null);
+
+        (second.StatusCode, second.IsReplay()).ShouldBe((first.StatusCode, true));
+    }
+
+    [Fact]
+    public async Task Error_page_response_is_not_stored_for_the_idempotency_key()
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app =>
+            {
+                app.UseStatusCodePagesWithReExecute("/error");
+                var group = app.MapGroup("").RequireIdempotency();
+                group.MapPost("/", ([FromHeader] string tenant) => Results.NotFound());
+                group.Map("/error", (HttpResponse response) => $"Error {response.StatusCode}");
+            },
+            services => services.AddEndpointLocking());
+
+        (await app.Http.PostWithAsync("", null).StatusAsync()).ShouldBe(400);
+        (await app.Http.PostWithAsync("", null, "Tenant: ada").StatusAsync()).ShouldBe(404);
+    }
+}
+
+[ApiController]
+[Route("forms")]
+public sealed class FormsController : ControllerBase
+{
+    [HttpPost("join")]
+    [ValidateAntiForgeryToken]
+    public IActionResult Join([FromForm] string team) => Ok(team);
+
+    [HttpPost("tenant")]
+    public IActionResult Show([FromHeader] string tenant) => Ok(tenant);
+
+    [HttpPost("refuse")]
+    public IActionResult Refuse() => BadRequest();
+}

@@ -1,0 +1,86 @@
+using System.Collections.Concurrent;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>Tests responses that are stored in the same Redis server as the locks, where one call acquires the key and records the start.</summary>
+[Tier.Redis]
+public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
+{
+    private readonly string _prefix = $"t{Guid.NewGuid():N}";
+    private readonly ConcurrentDictionary<int, int> _runs = new();
+
+    [Fact]
+    public async Task First_request_needs_two_Redis_calls_and_a_replay_needs_one()
+    {
+        // A call that is resent has the same trailing arguments, whether or not it includes the script text.
+        var calls = new ConcurrentDictionary<string, bool>();
+        await using var network = TcpProxy.StartObserved(redis.Server.Port, request => Task.FromResult(
+            request.IndexOf("}:answer", StringComparison.Ordinal) is >= 0 and var record && calls.TryAdd(request[(record - 32)..], true)));
+        await using var app = await StartAsync(network.Endpoint);
+        await using var other = await StartAsync(network.Endpoint);
+        calls.Clear();
+
+        var response = await app.Http.PostAsync("orders/1", ["a"]).TextAsync();
+        calls.Count.ShouldBe(2);
+
+        (await other.Http.PostAsync("orders/1", ["a"]).TextAsync()).ShouldBe(response);
+        calls.Count.ShouldBe(3);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(60)]
+    public async Task Each_key_runs_once_even_when_one_instance_uses_a_separate_idempotency_store_client(int waitSeconds)
+    {
+        const int keys = 30;
+        var wait = TimeSpan.FromSeconds(waitSeconds);
+        await using var separate = new RedisLockProvider(Configure(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString }));
+        await using var first = await StartAsync(redis.Server.ConnectionString, wait);
+        await using var second = await StartAsync(redis.Server.ConnectionString, wait);
+        await using var third = await StartAsync(redis.Server.ConnectionString, wait, separate.Answers);
+        var servers = new[] { first, first, second, second, third };
+        var random = new Random(waitSeconds);
+
+        for (var key = 0; key < keys; key++)
+        {
+            random.Shuffle(servers);
+            var statuses = await Task.WhenAll(servers.Select(server => server.Http.PostAsync($"orders/{key}", [$"{key}"]).StatusAsync()));
+
+            statuses.ShouldContain(200);
+            statuses.Distinct().ShouldBeSubsetOf(waitSeconds == 0 ? [200, 409] : [200]);
+            (await servers[0].Http.PostAsync($"orders/{key}", [$"{key}"]).TextAsync()).ShouldBe("Run 1");
+            (await servers[1].Http.PostAsync($"orders/{key}", [$"{key}"], """{"other":1}""").StatusAsync()).ShouldBe(422);
+        }
+
+        _runs.Values.ShouldBe(Enumerable.Repeat(1, keys));
+    }
+
+    private RedisLockOptions Configure(RedisLockOptions options)
+    {
+        options.KeyPrefix = _prefix;
+        options.OperationDeadline = TestTimeouts.ServerCall;
+        return options;
+    }
+
+    private async Task<TestApp> StartAsync(string server, TimeSpan wait = default, IAnswerStore? responseStore = null)
+    {
+        var started = await TestApp.StartBareAsync(
+            app => app.MapPost("/orders/{id}", (int id) => $"Run {_runs.AddOrUpdate(id, 1, (_, runs) => runs + 1)}")
+                .RequireLock("order:{id}").RequireIdempotency(new IdempotencyPolicy { Wait = wait }),
+            services =>
+            {
+                services.RemoveAll<IAnswerStore>().AddRedisLocking(server, options => Configure(options)).AddEndpointLocking();
+                if (responseStore is not null)
+                    services.AddSingleton(responseStore);
+            });
+
+        // Host startup waits only briefly for the Redis connection, so wait for it here.
+        await started.Services.GetRequiredService<IAnswerStore>().FindAsync("none");
+        return started;
+    }
+}

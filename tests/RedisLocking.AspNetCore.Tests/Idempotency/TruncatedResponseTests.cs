@@ -1,0 +1,156 @@
+using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>
+/// Tests responses that are truncated after the handler has done its work. No client receives such a response as a success, and the work doesn't run
+/// again.
+/// </summary>
+[Tier.Unit]
+public sealed class TruncatedResponseTests
+{
+    private int _runs;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Response_truncated_by_a_timeout_returns_410(bool hasInnerTimeout)
+    {
+        await using var app = await StartWithTimeoutsAsync(hasInnerTimeout);
+
+        (await app.Http.PostAsync("query", ["a"]).StatusAsync().WithTestTimeout()).ShouldBe(410);
+        (await app.Http.PostAsync("query", ["a"]).StatusAsync().WithTestTimeout()).ShouldBe(410);
+
+        _runs.ShouldBe(1);
+        app.Logs.Lines.ShouldContain(line => line.Id == 14 && line.Text.Contains("cut off", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("file")]
+    [InlineData("table")]
+    public async Task Download_truncated_by_a_timeout_does_not_run_again(string path)
+    {
+        await using var app = await StartWithTimeoutsAsync(hasInnerTimeout: true);
+        await Record.ExceptionAsync(() => app.Http.PostAsync(path, ["a"]).WithTestTimeout());
+
+        (await app.Http.PostAsync(path, ["a"]).StatusAsync().WithTestTimeout()).ShouldBe(410);
+
+        _runs.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Stored_success_is_withdrawn_when_outer_middleware_fails_to_commit()
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app =>
+            {
+                app.UseExceptionHandler().Use(async (context, next) =>
+                {
+                    await next(context);
+                    if (++_runs == 1)
+                        throw new FormatException("The commit fails.");
+                });
+                app.MapPost("/", [Idempotent(WaitMilliseconds = -1)] () => Results.Created());
+            },
+            services => services.AddEndpointLocking().AddProblemDetails());
+
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(410);
+
+        app.Logs.Lines.ShouldContain(line => line.Id == 16 && line.Text.Contains("call app.UseIdempotency()", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Text_response_canceled_while_writing_returns_410()
+    {
+        using var timeout = new CancellationTokenSource();
+        await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", [Idempotent] async (HttpContext context) =>
+        {
+            context.RequestAborted = timeout.Token;
+            await context.Response.WriteAsync("line 1 of 2\n");
+            await timeout.CancelAsync();
+        }));
+
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(410);
+    }
+
+    [Theory]
+    [InlineData("object", """{"run":1}""")]
+    [InlineData("text", "Run 1")]
+    public async Task Complete_response_is_stored_even_after_a_timeout(string path, string expectedBody)
+    {
+        await using var app = await StartWithTimeoutsAsync(hasInnerTimeout: true);
+
+        (await app.Http.PostAsync(path, ["a"]).TextAsync().WithTestTimeout()).ShouldBe(expectedBody);
+        (await app.Http.PostAsync(path, ["a"]).TextAsync().WithTestTimeout()).ShouldBe(expectedBody);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Handler_canceled_by_a_timeout_returns_504_and_runs_again_on_retry(bool hasInnerTimeout)
+    {
+        await using var app = await StartWithTimeoutsAsync(hasInnerTimeout);
+
+        (await app.Http.PostAsync("stops", ["a"]).StatusAsync().WithTestTimeout()).ShouldBe(504);
+        (await app.Http.PostAsync("stops", ["a"]).StatusAsync().WithTestTimeout()).ShouldBe(504);
+        _runs.ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData("application/json", null, "[0,1,2", 410)]
+    [InlineData("application/problem+json", null, """{"title":"ba""", 410)]
+    [InlineData("text/plain", 10L, "012", 410)]
+    [InlineData("application/json", null, "{\"a\":1}\n{\"a\":2}\n", 200)]
+    [InlineData("application/json", null, "not json", 200)]
+    [InlineData("application/json", null, "12", 200)]
+    [InlineData("application/json", null, "", 200)]
+    public async Task Truncation_after_a_swallowed_failure_is_detected_from_the_response_content(string type, long? length, string body, int status)
+    {
+        await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", [Idempotent] (HttpResponse response) =>
+        {
+            _runs++;
+            (response.ContentType, response.ContentLength) = (type, length);
+            return response.WriteAsync(body);
+        }));
+
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(status);
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(status);
+        _runs.ShouldBe(1);
+    }
+
+    private static async IAsyncEnumerable<int> QueryAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        await Task.Yield();
+        cancellationToken.ThrowIfCancellationRequested();
+        yield return 1;
+    }
+
+    private Task<TestApp> StartWithTimeoutsAsync(bool hasInnerTimeout) => TestApp.StartBareAsync(
+        app =>
+        {
+            if (hasInnerTimeout)
+                app.UseIdempotency();
+            app.UseRequestTimeouts();
+            var group = app.MapGroup("");
+            group.RequireIdempotency(new IdempotencyPolicy { Wait = Timeout.InfiniteTimeSpan }).WithRequestTimeout(TimeSpan.FromHours(1));
+            group.MapPost("/query", (HttpContext context) => AfterTimeout(context, _ => QueryAsync(CancellationToken.None)));
+            group.MapPost("/object", (HttpContext context) => AfterTimeout(context, run => new { run }));
+            group.MapPost("/text", (HttpContext context) => AfterTimeout(context, run => $"Run {run}"));
+            group.MapPost("/file", (HttpContext context) => AfterTimeout(context, _ => Results.File(new MemoryStream(new byte[100]))));
+            group.MapPost("/table", (HttpContext context) => AfterTimeout(context, _ => Results.Stream(body => body.WriteAsync("id\n"u8.ToArray()).AsTask(), "text/csv")));
+            group.MapPost("/stops", (HttpContext context) => AfterTimeout(context, _ => Task.Delay(Timeout.InfiniteTimeSpan, context.RequestAborted)));
+        },
+        services => services.AddEndpointLocking().AddRequestTimeouts());
+
+    private T AfterTimeout<T>(HttpContext context, Func<int, T> result)
+    {
+        context.TriggerTimeout();
+        return result(++_runs);
+    }
+}

@@ -1,0 +1,94 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>Tests endpoints that have the same route and receive the same key, such as an event ID. Each runs once and replays its own response.</summary>
+[Tier.Unit]
+public sealed class TwinEndpointTests : IDisposable
+{
+    private readonly InMemoryLockProvider _locks = new();
+    private int _runs;
+
+    public void Dispose() => _locks.Dispose();
+
+    [Fact]
+    public async Task Endpoints_for_different_hosts_store_separate_responses()
+    {
+        await using var app = await StartAsync(app =>
+        {
+            app.MapPost("/events", Run).RequireIdempotency().RequireHost("billing.test", "billing-2.test");
+            app.MapPost("/events", Run).RequireIdempotency().RequireHost("shipping.test");
+        });
+
+        foreach (var (host, expectedBody) in new[] { ("billing", "Run 1"), ("shipping", "Run 2"), ("billing-2", "Run 1"), ("shipping", "Run 2") })
+            (await app.Http.PostWithAsync("events", null, $"Host: {host}.test").TextAsync()).ShouldBe(expectedBody);
+    }
+
+    [Fact]
+    public async Task Endpoints_for_different_content_types_store_separate_responses_in_any_mapping_order()
+    {
+        await using var before = await StartAsync(app => Map(app, "plain", "csv"));
+        await using var after = await StartAsync(app => Map(app, "csv", "plain"));
+
+        foreach (var (app, type, expectedBody) in new[] { (before, "plain", "Run 1"), (before, "csv", "Run 2"), (after, "plain", "Run 1"), (after, "csv", "Run 2") })
+            (await app.Http.PostWithAsync("events", new StringContent("7", null, $"text/{type}")).TextAsync()).ShouldBe(expectedBody);
+
+        void Map(WebApplication app, params string[] types) => Array.ForEach(types, type => app.MapPost("/events", Run).RequireIdempotency().Accepts<string>($"text/{type}"));
+    }
+
+    [Fact]
+    public async Task Warning_is_logged_for_endpoints_that_cannot_be_distinguished()
+    {
+        await using var app = await StartAsync(app =>
+        {
+            app.MapPost("/events", [Idempotent] () => "first").WithOrder(1);
+            app.MapPost("/events", [Idempotent] () => "second").WithOrder(2);
+        });
+
+        await app.Http.PostAsync("events", ["a"]).TextAsync();
+
+        app.Logs.Lines.ShouldContain(line => line.Id == 17 && line.Text.Contains("WithName", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("{}")]
+    [InlineData("""{"for":"shipping"}""")]
+    public async Task Different_applications_store_separate_responses(string body)
+    {
+        await using var billing = await StartAsync(app => app.MapPost("/events", Run).RequireIdempotency(), "billing");
+        await using var shipping = await StartAsync(app => app.MapPost("/events", Run).RequireIdempotency(), "shipping");
+
+        for (var round = 0; round < 2; round++)
+        {
+            (await billing.Http.PostAsync("events", ["a"]).TextAsync()).ShouldBe("Run 1");
+            (await shipping.Http.PostAsync("events", ["a"], body).TextAsync()).ShouldBe("Run 2");
+        }
+
+        (await shipping.Http.PostAsync("events", ["a"], "[]").StatusAsync()).ShouldBe(422);
+    }
+
+    [Fact]
+    public async Task Stored_response_is_replayed_after_a_deployment_renames_the_endpoint_and_adds_a_twin()
+    {
+        await using var before = await StartAsync(app => app.MapPost("/events", Run).RequireIdempotency());
+        await using var after = await StartAsync(app =>
+        {
+            app.MapPost("/events", Run).RequireIdempotency().RequireHost("shipping.test");
+            app.MapPost("/events", Run).RequireIdempotency().RequireHost("localhost").WithDisplayName("Billing");
+        });
+
+        (await before.Http.PostAsync("events", ["a"]).TextAsync()).ShouldBe("Run 1");
+        (await after.Http.PostAsync("events", ["a"]).TextAsync()).ShouldBe("Run 1");
+    }
+
+    // Requests wait for the key, because the previous request's release might still be in progress.
+    private Task<TestApp> StartAsync(Action<WebApplication> map, string? application = null) => IdempotentApp.StartAsync(
+        map,
+        options => (options.Application, options.DefaultPolicy) = (application, new IdempotencyPolicy { Wait = Timeout.InfiniteTimeSpan }),
+        services => services.AddSingleton<ILockProvider>(_locks).AddSingleton(_locks.Answers));
+
+    private string Run() => $"Run {++_runs}";
+}

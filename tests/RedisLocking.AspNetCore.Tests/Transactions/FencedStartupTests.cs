@@ -1,0 +1,93 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+using RedisLocking.AspNetCore.Tests.Pages;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Transactions;
+
+/// <summary>Verifies that the application fails to start if a fenced endpoint can't have its transaction.</summary>
+[Tier.Unit]
+public sealed class FencedStartupTests
+{
+    private static readonly Dictionary<string, Action<WebApplication>> InvalidEndpoints = new()
+    {
+        ["add [Locked] or [Idempotent]"] = app => app.MapPost("/", [Fenced] () => ""),
+        ["two different [Fenced]"] = app => app.MapGroup("").WithMetadata(new FencedAttribute("audit")).MapPost("/", [Locked("a"), Fenced] () => ""),
+        ["readers and the holders"] = app => app.MapPost("/", [Locked("a", Mode = LockMode.Read), Fenced] () => ""),
+        ["of a semaphore"] = app => app.MapPost("/", [Locked("a", Permits = 2), Fenced] () => ""),
+        ["WhenUnavailable.Proceed"] = app => app.MapPost("/", [Fenced] () => "").RequireLock("a", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }),
+        ["without a guard"] = app =>
+            app.MapPost("/", [Fenced] () => "").RequireIdempotency(new IdempotencyPolicy { WhenUnavailable = WhenUnavailable.Proceed }),
+        ["a SignalR hub"] = app => app.MapHub<Chat>("/chat"),
+    };
+
+    public static TheoryData<string> Remedies => [.. InvalidEndpoints.Keys];
+
+    [Theory]
+    [MemberData(nameof(Remedies))]
+    public async Task Invalid_fenced_endpoint_fails_startup(string remedy) =>
+        (await GetStartupErrorAsync(InvalidEndpoints[remedy], services => services.AddSignalR())).ShouldContain(remedy);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Startup_fails_if_the_fenced_database_is_not_registered(bool withMiddleware) =>
+        (await GetStartupErrorAsync(
+            app => app.MapPost("/", [Locked("a"), Fenced] () => ""), services => OtherStore(services.RemoveAll<RecordedDatabase>()), withMiddleware))
+            .ShouldEndWith("cannot have its transaction. Register the database.");
+
+    [Fact]
+    public async Task Only_an_idempotent_endpoint_requires_the_response_store_of_its_database()
+    {
+        (await GetStartupErrorAsync(app => app.MapPost("/", [Idempotent, Fenced] () => ""), OtherStore)).ShouldEndWith("Its answers are not read.");
+
+        await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] () => ""), OtherStore);
+        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(200);
+    }
+
+    [Fact]
+    public async Task Fenced_attribute_on_a_page_handler_method_fails_startup() =>
+        (await GetStartupErrorAsync(app => app.MapRazorPages(), OnlyPages.Add("/Wrong/Transaction")))
+            .ShouldContain("TransactionModel.OnPost of the page '/Wrong/Transaction' cannot be [Fenced]");
+
+    [Fact]
+    public async Task WithLockAttributesOf_copies_the_Fenced_attribute_to_the_endpoint()
+    {
+        await using var app = await FencedApp.StartAsync(app => app.MapPost("/", () => "").WithLockAttributesOf(typeof(Chat)));
+
+        await app.Http.PostAsync("", []).TextAsync();
+        app.Database().Steps.ShouldBe("begin, guard chat, commit");
+    }
+
+    [Fact]
+    public async Task Fenced_endpoint_that_routing_did_not_select_is_rejected()
+    {
+        await using var app = await FencedApp.StartAsync(app =>
+        {
+            app.MapGet("/other", () => "");
+            app.Use((context, next) =>
+            {
+                context.SetEndpoint(
+                    new Endpoint(_ => Task.CompletedTask, new EndpointMetadataCollection(new LockedAttribute("a"), new FencedAttribute()), "own"));
+                return next(context);
+            }).UseLocking();
+        });
+
+        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(500);
+        app.Locks.Acquired.ShouldBeEmpty();
+    }
+
+    private static void OtherStore(IServiceCollection services) =>
+        services.AddSingleton(provider => ((FakeLockProvider)provider.GetRequiredService<ILockProvider>()).ResponseStore);
+
+    private static async Task<string> GetStartupErrorAsync(Action<WebApplication> map, Action<IServiceCollection> services, bool withMiddleware = false) =>
+        (await Should.ThrowAsync<InvalidOperationException>(() => FencedApp.StartAsync(map, services, withMiddleware))).Message;
+
+    [Locked("chat"), Fenced]
+    private sealed class Chat : Hub;
+}

@@ -1,0 +1,59 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.Logging;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
+
+/// <summary>Tests that <c>AddFencing</c> moves the stored responses of <c>[Idempotent]</c> from Redis to the database.</summary>
+[Tier.System]
+public sealed class ResponseStoreMigrationTests(Databases databases) : ShopTest(databases, Provider.Sqlite)
+{
+    private readonly RecordedLog _log = new(LogLevel.Warning);
+    private int _payments;
+
+    [Fact]
+    public async Task Response_stored_in_Redis_is_still_replayed_and_removing_the_database_store_logs_a_warning()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using (var before = await StartAsync(redis, hasFencing: false))
+            (await PayAsync(before, "first")).ShouldBe("payment 1");
+
+        await using (var fenced = await StartAsync(redis, hasFencing: true))
+        {
+            (await PayAsync(fenced, "first")).ShouldBe("payment 1");
+            (await PayAsync(fenced, "second")).ShouldBe("payment 2");
+            (await PayAsync(fenced, "second")).ShouldBe("payment 2");
+            await Eventually.BecomesTrueAsync(() => HasMarkAsync(redis), "the application has written its marker");
+        }
+
+        _log.CountEvent(31).ShouldBe(0);
+        await using var after = await StartAsync(redis, hasFencing: false);
+        await Eventually.BecomesTrueAsync(() => _log.CountEvent(31) == 1, "the warning is logged at startup");
+    }
+
+    // The marker is the only key with a TTL of months.
+    private static async Task<bool> HasMarkAsync(RedisServer redis) => (await redis.CliAsync(
+        "EVAL", "for _, key in ipairs(redis.call('KEYS', '*')) do if redis.call('TTL', key) > 1e7 then return 1 end end return 0", "0")).Number == 1;
+
+    private static async Task<string> PayAsync(WebApplication app, string key)
+    {
+        using var http = new HttpClient { DefaultRequestHeaders = { { "Idempotency-Key", key } } };
+        using var response = await http.PostAsync($"{app.Urls.Single()}/pay", content: null);
+        return await response.Content.ReadAsStringAsync();
+    }
+
+    private async Task<WebApplication> StartAsync(RedisServer redis, bool hasFencing)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Services.AddSingleton<ILoggerFactory>(_log).AddDbContext<ShopDb>(Database.Configure);
+        builder.Services.AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(30)).AddEndpointLocking();
+        if (hasFencing)
+            builder.Services.AddFencing<ShopDb>();
+        var app = builder.Build();
+        app.MapPost("/pay", [Idempotent] () => $"payment {++_payments}");
+        await app.StartAsync();
+        return app;
+    }
+}

@@ -1,0 +1,86 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>Models the reload of a guard as <see cref="AllowedDifferences"/> describes it. It preserves changes that EF Core hasn't detected.</summary>
+internal sealed class ReferenceReload
+{
+    private readonly HashSet<object> _ownValues = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<Item> _missing = [];
+
+    public void Track(Call call)
+    {
+        if (call.Step.Operation == Changes.TagInPlace && call.Db.Mapping is Mapping.SoftDeleteAndNoComparer or Mapping.ChangeTrackingProxies
+            && call.Request.Variables.GetValueOrDefault(call.Number) is { } item)
+            _ownValues.Add(item);
+    }
+
+    /// <summary>Detaches an item whose row was deleted or hidden at a reload, or whose reload might have failed, so that its key can be reused.</summary>
+    public void DetachMissing(OracleDb db, int id)
+    {
+        foreach (var item in _missing.Where(item => item.Id == id))
+        {
+            object?[] parts = [item, item.Box, item.Label];
+            foreach (var entry in db.ChangeTracker.Entries().Where(entry => parts.Contains(entry.Entity)).ToList())
+                entry.State = EntityState.Detached;
+        }
+    }
+
+    public void DropChangesAndRun(OracleDb db)
+    {
+        foreach (var entry in db.ChangeTracker.Entries().Where(entry => entry.State is EntityState.Added or EntityState.Deleted).ToList())
+            entry.State = EntityState.Detached;
+        _missing.UnionWith(db.ChangeTracker.Entries<Item>().Select(entry => entry.Entity));
+        _ownValues.Clear();
+        try
+        {
+            Run(db, dropsChanges: true);
+        }
+        catch (DbException)
+        {
+            db.ChangeTracker.Clear(); // The transaction around the handler has failed.
+        }
+    }
+
+    public void Run(OracleDb db, bool dropsChanges = false)
+    {
+        foreach (var entry in db.ChangeTracker.Entries().Where(entry => entry.Entity is Item or Seller or Sale or Box).ToList())
+        {
+            if (entry.State != EntityState.Detached)
+                Reload(entry, dropsChanges);
+        }
+    }
+
+    private static object? Comparable(object? value) => value is List<string> tags ? string.Join(' ', tags) : value;
+
+    private void Reload(EntityEntry entry, bool dropsChanges)
+    {
+        if (entry.Entity is Item { Id: var id } item && !((OracleDb)entry.Context).Items.Any(row => row.Id == id))
+            _missing.Add(item);
+
+        // An item whose row is deleted remains tracked here, because saving a later change to it must fail.
+        if (entry.GetDatabaseValues() is not { } stored)
+        {
+            if (entry.Entity is Sale)
+                entry.Reload();
+            else if (entry.State == EntityState.Modified)
+                entry.State = EntityState.Unchanged;
+            return;
+        }
+
+        var hasOriginals = entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot;
+        var properties = entry.Properties.Concat(entry.ComplexProperties.SelectMany(complex => complex.Properties));
+        foreach (var property in properties.Where(property => !property.Metadata.IsKey()))
+        {
+            var isCurrent = Equals(Comparable(hasOriginals ? property.OriginalValue : property.CurrentValue), Comparable(stored[property.Metadata]));
+            if ((isCurrent && !dropsChanges) || (property.Metadata.Name == nameof(Item.Tags) && _ownValues.Contains(entry.Entity)))
+                continue;
+
+            property.CurrentValue = stored[property.Metadata];
+            if (hasOriginals || property.Metadata.IsForeignKey())
+                property.OriginalValue = stored[property.Metadata];
+            property.IsModified = false;
+        }
+    }
+}

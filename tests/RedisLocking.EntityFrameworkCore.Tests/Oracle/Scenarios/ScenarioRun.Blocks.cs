@@ -1,0 +1,189 @@
+using System.Data;
+using System.Transactions;
+using IsolationLevel = System.Data.IsolationLevel;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
+
+internal sealed partial class ScenarioRun
+{
+    private static readonly Node Save = new(Act.SaveChanges, IsAsync: true, []), Change = new(Act.LoadAndChange, IsAsync: true, []);
+
+    // HandlerGenerator covers the stricter isolation levels, at which a transaction from before the lock can fail.
+    private IsolationLevel Level => main.IsSqlite ? IsolationLevel.Unspecified : IsolationLevel.ReadCommitted;
+
+    private async Task<object?> RunBlockAsync(Node step, Frame frame)
+    {
+        if (LockedRequest.Find(step.Act) is { } request)
+            return await SendAsync(step, frame, request);
+
+        await (step.Act switch
+        {
+            Act.Transaction or Act.TransactionRolledBack => InTransactionAsync(step, frame),
+            Act.TransactionScope => InScopeAsync(step, frame),
+            Act.OpenConnection => WhileOpenAsync(step, frame),
+            Act.ContextOfFactory or Act.ContextOfNewScope => InSecondContextAsync(step, frame),
+            Act.SqlFenceOnOwnConnection => InSqlFenceAsync(step, frame),
+            Act.BackgroundTaskThatSavesLater => StartInBackgroundAsync(step, frame),
+            _ => CatchAsync(step, frame),
+        });
+        return null;
+    }
+
+    private async Task<object?> SendAsync(Node step, Frame frame, LockedRequest request)
+    {
+        var session = frame.Session;
+        var isFenced = step.Act == Act.SendFenced;
+        var wasInTransaction = session.IsInTransaction;
+        var wasHeld = server.Holds(request.Name);
+        LockAcquisition? hold = null;
+        try
+        {
+            var message = isFenced && !server.HasFencing ? LockedRequest.Excluding(request.Name) : request.Message;
+            await _scope.GetRequiredService<IMessageLocks>().RunAsync(message, _scope, async _ =>
+            {
+                Holds.Add(hold = new LockAcquisition(request, _scope.GetRequiredService<ILockLeaseAccessor>().Lease!, session.HoldsConnection ? session.Db : null));
+                session.IsInTransaction |= isFenced;
+                var inside = WithNewRow(frame with { Holds = [.. frame.Holds, hold] });
+                Reach($"when the lock '{request.Name}' is granted");
+                await RunAsync(isFenced ? [.. step.Body, Save] : step.Body, inside);
+
+                // A read lock or a permit is released with its handler, so a later save doesn't run under it.
+                if (!request.IsExclusive && session.HasChanges)
+                    hold.Rows.Clear();
+            });
+            return null;
+        }
+        catch (LockConflictException) when (hold is null)
+        {
+            return "a conflict";
+        }
+        catch (HandlerException) when (!wasHeld && !HasTransaction)
+        {
+            _lastStep = $"the handler of `{step}` has thrown";
+            RecordLateRelease(server.Locks.Held.Where(name => name == request.Name));
+            throw;
+        }
+        finally
+        {
+            session.IsInTransaction = wasInTransaction;
+        }
+    }
+
+    private async Task InTransactionAsync(Node step, Frame frame)
+    {
+        var database = frame.Session.Db.Database;
+        var transaction = step.IsAsync ? await database.BeginTransactionAsync(Level) : database.BeginTransaction(Level);
+        frame.Session.IsInTransaction = true;
+        try
+        {
+            await RunAsync(step.Body, frame);
+            await (step.Act == Act.Transaction
+                ? DoAsync(step, transaction.Commit, transaction.CommitAsync)
+                : DoAsync(step, transaction.Rollback, transaction.RollbackAsync));
+        }
+        finally
+        {
+            frame.Session.IsInTransaction = false;
+            await DoAsync(step, transaction.Dispose, _ => transaction.DisposeAsync().AsTask());
+        }
+    }
+
+    private async Task InScopeAsync(Node step, Frame frame)
+    {
+        var options = new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted };
+        using var scope = new TransactionScope(TransactionScopeOption.Required, options, TransactionScopeAsyncFlowOption.Enabled);
+        await RunAsync(step.Body, frame);
+        scope.Complete();
+    }
+
+    private async Task WhileOpenAsync(Node step, Frame frame)
+    {
+        var database = frame.Session.Db.Database;
+        await DoAsync(step, database.OpenConnection, database.OpenConnectionAsync);
+        frame.Session.IsOpen = true;
+        try
+        {
+            await RunAsync(step.Body, frame);
+        }
+        finally
+        {
+            frame.Session.IsOpen = false;
+            await DoAsync(step, database.CloseConnection, _ => database.CloseConnectionAsync());
+        }
+    }
+
+    private async Task InSecondContextAsync(Node step, Frame frame)
+    {
+        await using var scope = server.Services.CreateAsyncScope();
+        await using var db = step.Act == Act.ContextOfNewScope
+            ? scope.ServiceProvider.GetRequiredService<StoreDb>()
+            : await _scope.GetRequiredService<IDbContextFactory<StoreDb>>().CreateDbContextAsync();
+        var session = NewSession(db, frame.Session.Place);
+        _sessions.Add(session);
+        try
+        {
+            await RunAsync(step.Body, WithNewRow(frame with { Session = session }));
+        }
+        finally
+        {
+            _sessions.Remove(session);
+        }
+    }
+
+    private async Task InSqlFenceAsync(Node step, Frame frame)
+    {
+        var fence = new SqlFence(dialect: main.Dialect);
+        await using var connection = Drivers.Connect(main.Database.Provider, frame.Session.Place.ConnectionString(isPoolOfOne: false));
+        await connection.OpenAsync();
+        MomentWatcher.SkipDisk(connection);
+        await using var transaction = await connection.BeginTransactionAsync(Level);
+
+        // Only the innermost lease is guarded, so no other lock protects this row.
+        var hold = frame.Holds[^1];
+        await fence.GuardAsync(transaction, hold.Lease);
+        await ScalarAsync(step, connection, transaction, UpdateSql(WithNewRow(frame with { Holds = [hold] }).Row));
+        _isInSqlFence = true;
+        try
+        {
+            await RunAsync(step.Body, frame);
+            await transaction.CommitAsync();
+        }
+        finally
+        {
+            _isInSqlFence = false;
+        }
+    }
+
+    // The task runs its body immediately, and saves after the request's scope is disposed. No lock protects its row.
+    private async Task StartInBackgroundAsync(Node step, Frame frame)
+    {
+        TaskCompletionSource waits = new(TaskCreationOptions.RunContinuationsAsynchronously), resume = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var task = Task.Run(async () =>
+        {
+            await using var scope = server.Services.CreateAsyncScope();
+            var session = NewSession(scope.ServiceProvider.GetRequiredService<StoreDb>(), frame.Session.Place);
+            var inside = WithNewRow(new Frame(session, frame.Row, [], IsInBackground: true));
+            var failure = await Record.ExceptionAsync(() => RunAsync(step.Body, inside));
+
+            // A context isn't thread-safe, so the request must not access this one.
+            var touches = 0;
+            session.Db.ChangeTracker.DetectingAllChanges += (_, _) => touches++;
+            waits.SetResult();
+            await resume.Task;
+            Results.Add(new Result(step, $"{touches} calls of DetectChanges from another thread", null));
+            if (failure is null)
+                _ = await Record.ExceptionAsync(() => RunAsync([Save, Change, Save], inside));
+        });
+        _background.Add((resume, task));
+        await await Task.WhenAny(waits.Task, task);
+    }
+
+    private async Task CatchAsync(Node step, Frame frame)
+    {
+        if (await Record.ExceptionAsync(() => RunAsync(step.Body, frame)) is null)
+            return;
+
+        _hasDroppedChanges |= frame.Session.HasChanges;
+        frame.Session.Db.ChangeTracker.Clear();
+    }
+}

@@ -1,0 +1,173 @@
+using System.Data;
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
+
+internal sealed partial class ScenarioRun
+{
+    private string MoveSql => main.Database.Provider == Provider.PostgreSql ? $"SET search_path TO {tenant.Name}" : $"USE {tenant.Name}";
+
+    private static string UpdateSql(int row) => $"UPDATE articles SET stock = stock - 10 WHERE id = {row}";
+
+    // GO in the SQL Server script is a command for its client tools, and isn't valid T-SQL.
+    private static string CreateScript(StoreDb db) => string.Join('\n', db.Database.GenerateCreateScript().Split('\n').Where(line => line.Trim() != "GO"));
+
+    private static async Task<object?> EitherAsync<T>(Node step, Func<T> run, Func<Task<T>> runAsync) => step.IsAsync ? await runAsync() : run();
+
+    private static async Task<object?> DoAsync(Node step, Action run, Func<CancellationToken, Task> runAsync)
+    {
+        if (step.IsAsync)
+            await runAsync(CancellationToken.None);
+        else
+            run();
+        return null;
+    }
+
+    private static Task<object?> ExecuteAsync(Node step, StoreDb db, string sql) =>
+        EitherAsync(step, () => db.Database.ExecuteSqlRaw(sql), () => db.Database.ExecuteSqlRawAsync(sql));
+
+    // The row count is ignored, because for each statement without one, the SQLite driver adds the count of the connection's last write.
+    private static Task<object?> RunScriptAsync(Node step, StoreDb db, string sql) =>
+        DoAsync(step, () => db.Database.ExecuteSqlRaw(sql), token => db.Database.ExecuteSqlRawAsync(sql, token));
+
+    private static async Task<Article> ReadAsync(Node step, Frame frame, IQueryable<Article> articles)
+    {
+        var row = frame.Row;
+        var query = articles.Where(article => article.Id == row);
+        var article = step.IsAsync ? await query.SingleAsync() : query.Single();
+        RecordRead(frame, article.Place);
+        return article;
+    }
+
+    private static void RecordRead(Frame frame, int place)
+    {
+        foreach (var hold in frame.Holds)
+            hold.PlacesRead.Add(place);
+    }
+
+    // Dapper opens a closed connection for one command, and closes it again.
+    private static async Task<object?> AsDapperAsync(Node step, Frame frame, string sql)
+    {
+        var db = frame.Session.Db;
+        var (connection, transaction) = (db.Database.GetDbConnection(), db.Database.CurrentTransaction?.GetDbTransaction());
+        foreach (var hold in frame.Holds.Where(_ => transaction is null))
+            hold.OnDirectCommand(db, isWrite: step.Act == Act.DapperExecute);
+
+        var wasClosed = connection.State == ConnectionState.Closed;
+        try
+        {
+            if (wasClosed)
+                await DoAsync(step, connection.Open, connection.OpenAsync);
+            return await ScalarAsync(step, connection, transaction, sql);
+        }
+        finally
+        {
+            if (wasClosed)
+                await connection.CloseAsync();
+        }
+    }
+
+    private static async Task<object?> ScalarAsync(Node step, DbConnection connection, DbTransaction? transaction, string sql)
+    {
+        await using var command = connection.CreateCommand();
+        (command.Transaction, command.CommandText) = (transaction, sql);
+        return await EitherAsync(step, command.ExecuteScalar, command.ExecuteScalarAsync);
+    }
+
+    private async Task<object?> RunStatementAsync(Node step, Frame frame)
+    {
+        var (session, db, row) = (frame.Session, frame.Session.Db, frame.Row);
+        switch (step.Act)
+        {
+            case Act.Query:
+                return (await ReadAsync(step, frame, db.Articles.AsNoTracking())).Stock;
+            case Act.FromSql:
+                return (await ReadAsync(step, frame, db.Articles.FromSqlRaw("SELECT * FROM articles").AsNoTracking())).Stock;
+            case Act.QueryOnReadOnlyConnection:
+                await using (var reader = await _scope.GetRequiredService<IDbContextFactory<StoreDb>>().CreateDbContextAsync())
+                {
+                    reader.Database.SetConnectionString(session.Place.ReadOnlyConnectionString);
+                    return (await ReadAsync(step, frame, reader.Articles)).Stock;
+                }
+
+            case Act.LoadAndChange:
+                var loaded = await ReadAsync(step, frame, db.Articles);
+                session.HasChanges = true;
+                return --loaded.Stock;
+            case Act.Add:
+                session.HasChanges = true;
+                return db.Add(new Article { Id = StoreDb.Rows + ++_added }).State;
+            case Act.SaveChanges:
+                var saved = await EitherAsync(step, db.SaveChanges, () => db.SaveChangesAsync());
+                session.HasChanges = false;
+                return saved;
+            case Act.ExecuteUpdate:
+                var matching = db.Articles.Where(article => article.Id == row);
+                return await EitherAsync(
+                    step,
+                    () => matching.ExecuteUpdate(set => set.SetProperty(article => article.Stock, article => article.Stock - 10)),
+                    () => matching.ExecuteUpdateAsync(set => set.SetProperty(article => article.Stock, article => article.Stock - 10)));
+            case Act.ExecuteSql:
+                return await ExecuteAsync(step, db, UpdateSql(row));
+            case Act.ExecuteSqlWithOwnCommit:
+                return await RunScriptAsync(step, db, $"{main.Database.Begin}; {UpdateSql(row)}; COMMIT");
+            case Act.DapperQuery:
+                var both = Convert.ToInt32(await AsDapperAsync(step, frame, $"SELECT stock * 10 + place FROM articles WHERE id = {row}"));
+                RecordRead(frame, both % 10);
+                return both / 10;
+            case Act.DapperExecute:
+                return await AsDapperAsync(step, frame, UpdateSql(row));
+            case Act.Throw:
+                throw new HandlerException();
+            default:
+                return await (step.IsMove ? MoveAsync(step, frame) : CreateAsync(step, db));
+        }
+    }
+
+    private async Task<object?> MoveAsync(Node step, Frame frame)
+    {
+        var db = frame.Session.Db;
+        switch (step.Act)
+        {
+            case Act.SetConnectionString:
+                db.Database.SetConnectionString(ConnectionString(frame.Session.Place = tenant));
+                return null;
+            case Act.SetStringOfDbConnection:
+                db.Database.GetDbConnection().ConnectionString = ConnectionString(frame.Session.Place = tenant);
+                return null;
+            case Act.SetSearchPathOrUse:
+                return await ExecuteAsync(step, db, MoveSql);
+            case Act.SetSearchPathOrUseByDapper:
+                return await AsDapperAsync(step, frame, MoveSql);
+            case Act.SetLocalSearchPath:
+                return await ExecuteAsync(step, db, $"SET LOCAL search_path TO {tenant.Name}");
+            default:
+                return await ExecuteAsync(step, db, $"SELECT set_config('search_path', '{tenant.Name}', false)");
+        }
+    }
+
+    private async Task<object?> CreateAsync(Node step, StoreDb db)
+    {
+        var creator = db.GetService<IRelationalDatabaseCreator>();
+        switch (step.Act)
+        {
+            case Act.QueryCatalog:
+                var sql = $"SELECT 1 FROM {(main.IsSqlite ? "sqlite_master" : "information_schema.tables")} WHERE 1 = 0";
+                var tables = db.Database.SqlQueryRaw<int>(sql);
+                return step.IsAsync ? (await tables.ToListAsync()).Count : tables.AsEnumerable().Count();
+            case Act.Migrate:
+                CreateStore.Script.Value = CreateScript(db);
+                return await DoAsync(step, db.Database.Migrate, db.Database.MigrateAsync);
+            case Act.RunCreateScript:
+                return await RunScriptAsync(step, db, CreateScript(db));
+
+            // On Npgsql, EnsureCreated does nothing if any schema of the database has a table.
+            case Act.EnsureCreated when main.Database.Provider != Provider.PostgreSql:
+                return await EitherAsync(step, db.Database.EnsureCreated, () => db.Database.EnsureCreatedAsync());
+            default:
+                return await DoAsync(step, creator.CreateTables, creator.CreateTablesAsync);
+        }
+    }
+}

@@ -1,0 +1,213 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
+
+/// <summary>Runs a scenario once, and records the result of each step.</summary>
+/// <remarks>
+/// A step is skipped if plain EF Core would deadlock or need a distributed transaction. That decision is based on the previous steps and never on the state
+/// of a context, so that every run of a scenario skips the same steps.
+/// </remarks>
+internal sealed partial class ScenarioRun(Scenario scenario, Server server, ScenarioDatabase main, ScenarioDatabase tenant, Visitor? visitor)
+{
+    private const string Skipped = "skipped";
+
+    private readonly List<Session> _sessions = [];
+    private readonly List<(TaskCompletionSource Resume, Task Task)> _background = [];
+    private IServiceProvider _scope = null!;
+    private int _lastRow = StoreDb.RowOfCaller;
+    private int _added;
+    private bool _isInSqlFence;
+    private bool _hasDroppedChanges;
+    private string _lastStep = "the start";
+
+    public Server Server => server;
+
+    public List<Result> Results { get; } = [];
+
+    public List<LockAcquisition> Holds { get; } = [];
+
+    /// <summary>Gets the visits that are possible at each moment of this run.</summary>
+    public List<Visit> PossibleVisits { get; } = [];
+
+    /// <summary>Gets a description of the first lock that was still held after its work had completed.</summary>
+    public string? LateRelease { get; private set; }
+
+    /// <summary>Gets the changed rows of each database after the run, by database number.</summary>
+    public Dictionary<int, SortedDictionary<int, int>?> Changes { get; } = [];
+
+    /// <summary>The locks that were held after the run.</summary>
+    public IReadOnlyList<LockName> LeftHeld { get; private set; } = [];
+
+    public Visitor? Visitor => visitor;
+
+    private int Moments { get; set; }
+
+    private static bool IsInScope => System.Transactions.Transaction.Current is not null;
+
+    private bool HoldsConnection => _sessions.Exists(session => session.HoldsConnection);
+
+    private bool HasTransaction => IsInScope || _isInSqlFence || _sessions.Exists(session => session.IsInTransaction);
+
+    private IEnumerable<ScenarioDatabase> Places => scenario.AllSteps.Any(step => step.IsMove) ? [main, tenant] : [main];
+
+    public async Task RunAsync()
+    {
+        foreach (var place in Places)
+        {
+            if (place == tenant && scenario.Has(Setup.TenantIsEmpty))
+                place.DropTables();
+            else
+                place.Reset(scenario.Has(Setup.FenceRowsExist));
+        }
+
+        await (visitor?.StartAsync() ?? Task.CompletedTask);
+        await using (var scope = server.Services.CreateAsyncScope())
+        {
+            _scope = scope.ServiceProvider;
+            _sessions.Add(NewSession(_scope.GetRequiredService<StoreDb>(), main));
+            _ = await Record.ExceptionAsync(() => RunAsync(scenario.Steps, new Frame(_sessions[0], StoreDb.RowOfCaller, [])));
+        }
+
+        _sessions.Clear();
+        _lastStep = "the end of the scope";
+        RecordLateRelease(server.Locks.Held);
+        Reach("between two steps");
+        foreach (var (resume, task) in _background)
+        {
+            resume.SetResult();
+            await task;
+        }
+
+        await (visitor?.EndAsync(this) ?? Task.CompletedTask);
+        LeftHeld = server.Locks.Held;
+        foreach (var place in Places)
+            Changes[place.Number] = place.ReadChanges();
+    }
+
+    /// <summary>Describes the first difference in the results or the rows. Returns null if there is none.</summary>
+    public string? Compare(ScenarioRun expected) => FirstDifference(expected) is var (actual, wanted)
+        ? $"expected: {wanted}\nactual:   {actual}"
+        : Run.CompareRows(expected.DescribeRows(), DescribeRows());
+
+    public (Result? Actual, Result? Expected)? FirstDifference(ScenarioRun expected) => Enumerable.Range(0, Math.Max(Results.Count, expected.Results.Count))
+        .Select(index => (Actual: Results.ElementAtOrDefault(index), Expected: expected.Results.ElementAtOrDefault(index)))
+        .Where(pair => pair.Actual?.IsLike(pair.Expected) != true)
+        .Select(pair => ((Result?, Result?)?)pair)
+        .FirstOrDefault();
+
+    private string DescribeRows() =>
+        string.Join("; ", Changes.Select(place => $"place {place.Key}: {(place.Value is null ? "no table" : string.Join(", ", place.Value))}"));
+
+    private async Task RunAsync(IReadOnlyList<Node> steps, Frame frame)
+    {
+        foreach (var step in steps)
+        {
+            try
+            {
+                var value = !CanRun(step, frame) ? Skipped : await (step.IsBlock ? RunBlockAsync(step, frame) : RunStatementAsync(step, frame));
+                Results.Add(new Result(step, value?.ToString(), null));
+            }
+            catch (Exception failure)
+            {
+                Results.Add(new Result(step, null, failure));
+                throw;
+            }
+            finally
+            {
+                _lastStep = $"step {Results.Count}, `{step}`";
+                if (frame.Holds.Length == 0 && !frame.IsInBackground)
+                    RecordLateRelease(server.Locks.Held.Where(name => !MayKeep(name)));
+                Reach("between two steps");
+            }
+        }
+    }
+
+    private bool CanRun(Node step, Frame frame)
+    {
+        var session = frame.Session;
+        var mayWrite = !main.IsSqlite || !(_isInSqlFence || _sessions.Exists(other => other != session && other.IsInTransaction));
+        var mayConnect = _lastRow < StoreDb.Rows && !(HoldsConnection && (IsInScope || scenario.Has(Setup.PoolOfOne)));
+        var isInTransaction = session.IsInTransaction || IsInScope;
+        return step.Act switch
+        {
+            Act.SaveChanges or Act.ExecuteUpdate or Act.ExecuteSql or Act.DapperExecute => mayWrite,
+            Act.ExecuteSqlWithOwnCommit or Act.Transaction or Act.TransactionRolledBack => mayWrite && !isInTransaction,
+            Act.QueryOnReadOnlyConnection => !IsInScope && main.ReadOnlyConnectionString is not null,
+            Act.SetConnectionString or Act.SetStringOfDbConnection => !session.HoldsConnection && !IsInScope,
+
+            // Npgsql doesn't reset a connection that was closed in a TransactionScope, so the setting would leak into a later scenario.
+            Act.SetSearchPathOrUse or Act.SetSearchPathOrUseByDapper or Act.SetConfig =>
+                IsInScope ? main.Database.Provider != Provider.PostgreSql : session.HoldsConnection,
+            Act.SetLocalSearchPath => isInTransaction,
+            Act.TransactionScope => !HasTransaction && !HoldsConnection,
+            Act.OpenConnection => !session.HoldsConnection,
+            Act.ContextOfFactory or Act.ContextOfNewScope => mayConnect,
+            Act.BackgroundTaskThatSavesLater => mayConnect && !IsInScope,
+            Act.SqlFenceOnOwnConnection => _lastRow < StoreDb.Rows && frame.Holds is [.., { Request.IsExclusive: true }]
+                && !_isInSqlFence && !IsInScope && !(main.IsSqlite && HasTransaction),
+            _ => LockedRequest.Find(step.Act) is not { } request
+                || (_lastRow < StoreDb.Rows && session == _sessions[0] && !frame.Holds.Any(hold => hold.Request.Name == request.Name)),
+        };
+    }
+
+    // Changes that the caller has discarded can hold a lease until the scope is disposed.
+    private bool MayKeep(LockName name) => (HasTransaction || _sessions[0].HasChanges || _hasDroppedChanges)
+        && Holds.Exists(hold => hold.Request.IsExclusive && name == hold.Request.Name);
+
+    private void RecordLateRelease(IEnumerable<LockName> held) =>
+        LateRelease ??= held.FirstOrDefault() is { } name ? $"The lock '{name}' is held after {_lastStep}." : null;
+
+    private void Reach(string moment)
+    {
+        if (visitor is null)
+            PossibleVisits.AddRange(Visit.Offered(Moments, Holds, [.. Places], server));
+        else
+            visitor.Reach(this, Moments, $"{moment}, after {_lastStep}");
+        Moments++;
+    }
+
+    private Session NewSession(StoreDb db, ScenarioDatabase place)
+    {
+        db.OnMoment = Reach;
+        if (place != main)
+            db.Database.SetConnectionString(ConnectionString(place));
+        return new Session(db) { Place = place };
+    }
+
+    private string ConnectionString(ScenarioDatabase place) => place.ConnectionString(scenario.Has(Setup.PoolOfOne));
+
+    private Frame WithNewRow(Frame frame)
+    {
+        _lastRow++;
+        foreach (var hold in frame.Holds)
+            hold.Rows.Add(_lastRow);
+        return frame with { Row = _lastRow };
+    }
+
+    /// <summary>Represents the environment of a step: its context, its row, and the enclosing requests that protect that row.</summary>
+    private sealed record Frame(Session Session, int Row, LockAcquisition[] Holds, bool IsInBackground = false);
+
+    /// <summary>Represents a context, and what the steps have done with it.</summary>
+    private sealed class Session(StoreDb db)
+    {
+        public StoreDb Db => db;
+
+        /// <summary>Gets or sets the database that the context's connection string refers to.</summary>
+        public required ScenarioDatabase Place { get; set; }
+
+        public bool IsOpen { get; set; }
+
+        public bool IsInTransaction { get; set; }
+
+        public bool HasChanges { get; set; }
+
+        public bool HoldsConnection => IsOpen || IsInTransaction;
+    }
+}
+
+/// <summary>Represents the result of a step. A block completes after its body.</summary>
+internal sealed record Result(Node Step, string? Value, Exception? Failure)
+{
+    public bool IsLike(Result? other) =>
+        other is not null && Step.Act == other.Step.Act && Failure?.GetType() == other.Failure?.GetType() && Value == other.Value;
+
+    public override string ToString() => $"{Step} {(Failure is null ? $"gives {Value ?? "nothing"}" : $"throws {Outcome.Describe(Failure)}")}";
+}

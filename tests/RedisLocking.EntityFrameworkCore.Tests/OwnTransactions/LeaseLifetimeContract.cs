@@ -1,0 +1,212 @@
+using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>Verifies that a lease is held exactly as long as its work needs it, and that losing it doesn't in itself reject a write.</summary>
+public abstract class LeaseLifetimeContract(Databases databases, Provider provider) : LockedShopTest(databases, provider)
+{
+    [Fact]
+    public async Task Lost_lease_can_write_until_a_newer_holder_records_its_token()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await BuyAsync(Db);
+            Locks.Lose();
+            await BuyAsync(Db);
+        });
+
+        await StockShouldBeAsync(98);
+        Log.CountEvent(109).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Lease_that_was_lost_days_ago_is_rejected_even_if_its_fence_row_was_removed()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await ChangeAsync();
+            Locks.Lose();
+            Time.Advance(TimeSpan.FromDays(2));
+            await TestDatabase.ScalarAsync(Own(Database.NewShop()), "DELETE FROM lock_fence");
+            await Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync());
+        });
+
+        await StockShouldBeAsync(100);
+    }
+
+    [Fact]
+    public async Task Later_change_to_a_saved_entity_does_not_depend_on_the_released_lock()
+    {
+        Start();
+        FakeLease later = null!;
+        await LockedAsync(() =>
+        {
+            later = Later;
+            return ChangeAsync();
+        });
+        await Db.SaveChangesAsync();
+        await BuyElsewhereAsync(later);
+
+        await Should.NotThrowAsync(() => BuyAsync(Db));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Unsaved_changes_hold_the_lock_until_they_are_committed(bool hasTransaction)
+    {
+        Start();
+        await LockedAsync(ChangeAsync);
+        await LockedAsync(ChangeAsync);
+        (await IsFreeAsync()).ShouldBeFalse();
+
+        await using var transaction = hasTransaction ? await Db.Database.BeginTransactionAsync() : null;
+        await Db.SaveChangesAsync();
+        (await IsFreeAsync()).ShouldBe(!hasTransaction);
+        await (transaction?.CommitAsync() ?? Task.CompletedTask);
+
+        (await IsFreeAsync()).ShouldBeTrue();
+        await StockShouldBeAsync(98);
+    }
+
+    [Fact]
+    public async Task Changes_that_are_never_saved_hold_the_lock_until_the_scope_is_disposed()
+    {
+        Start();
+        var locks = Locks;
+        await LockedAsync(ChangeAsync);
+
+        await ((IAsyncDisposable)Scope).DisposeAsync();
+
+        locks.Held.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Unsaved_changes_hold_the_lock_for_one_TTL_and_their_later_save_is_still_fenced()
+    {
+        Start();
+        FakeLease later = null!;
+        await LockedAsync(() =>
+        {
+            later = Later;
+            return ChangeAsync();
+        });
+
+        Time.Advance(LeaseOptions.DefaultTtl);
+
+        Locks.Held.ShouldBeEmpty();
+        await BuyElsewhereAsync(later);
+        await Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Failed_handler_releases_its_lock_and_its_retry_saves_unless_another_holder_has_written(bool hasOtherHolder)
+    {
+        Start();
+        await Should.ThrowAsync<FormatException>(() => LockedAsync(async () =>
+        {
+            await ChangeAsync();
+            throw new FormatException();
+        }));
+
+        await using (var otherHolder = await Locks.Mutex($"product:{Id}").AcquireAsync(TimeSpan.Zero))
+            await (hasOtherHolder ? BuyElsewhereAsync(otherHolder) : Task.CompletedTask);
+        var failure = await Record.ExceptionAsync(() => LockedAsync(() => BuyAsync(Db)));
+
+        (failure is LockLostException).ShouldBe(hasOtherHolder);
+        await StockShouldBeAsync(hasOtherHolder ? 99 : 98);
+    }
+
+    [Fact]
+    public async Task Factory_context_does_not_hold_the_lock_and_its_late_save_is_logged()
+    {
+        Start();
+        var background = NewContext();
+        FakeLease later = null!;
+        await LockedAsync(async () =>
+        {
+            background.Add(new Product { Id = -Id, Stock = await background.Products.CountAsync() });
+            later = Later;
+        });
+
+        (await IsFreeAsync()).ShouldBeTrue();
+        await BuyElsewhereAsync(later);
+
+        (await background.SaveChangesAsync()).ShouldBe(1);
+        Log.CountEvent(113).ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Transaction_does_not_lend_a_rate_limited_permit_to_later_requests(bool isFenced)
+    {
+        Start();
+        var sent = 0;
+
+        await InTransactionAsync(isFenced, async () =>
+        {
+            for (var mail = 0; mail < 5; mail++)
+            {
+                if (await Record.ExceptionAsync(() => LockedAsync(() => Task.FromResult(sent++), new Mail(Id))) is { } rejection)
+                    rejection.ShouldBeOfType<LockConflictException>();
+            }
+        });
+
+        sent.ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Transaction_can_acquire_the_write_lock_after_the_read_lock(bool isFenced)
+    {
+        Start();
+
+        await InTransactionAsync(isFenced, async () =>
+        {
+            await LockedAsync(() => Db.Products.CountAsync(), new Inspect(Id));
+            await LockedAsync(() => BuyAsync(Db), new Rewrite(Id));
+        });
+
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task Tests_whose_fake_clocks_start_at_the_same_time_can_share_a_database()
+    {
+        var start = Time.GetUtcNow();
+        for (var test = 0; test < 3; test++)
+        {
+            Time = new ManualTime(start);
+            Start();
+            await LockedAsync(() => BuyAsync(Db));
+            Time.Advance(TimeSpan.FromHours(1));
+            await LockedAsync(() => BuyAsync(Db));
+        }
+
+        await StockShouldBeAsync(94);
+    }
+
+    private async Task ChangeAsync() => (await Db.Products.SingleAsync(product => product.Id == Id)).Stock--;
+
+    private async Task InTransactionAsync(bool isFenced, Func<Task> work)
+    {
+        await using IDbContextTransaction? transaction = isFenced ? null : await Db.Database.BeginTransactionAsync();
+        await (isFenced ? LockedAsync(work, new FencedSell(-Id)) : work());
+        await (transaction?.CommitAsync() ?? Task.CompletedTask);
+    }
+}
+
+[Tier.Unit]
+public sealed class SqliteLeaseLifetimeTests(Databases databases) : LeaseLifetimeContract(databases, Provider.Sqlite);
+
+[Tier.System]
+public sealed class PostgreSqlLeaseLifetimeTests(Databases databases) : LeaseLifetimeContract(databases, Provider.PostgreSql);

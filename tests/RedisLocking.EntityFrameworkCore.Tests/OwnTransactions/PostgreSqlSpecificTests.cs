@@ -1,0 +1,229 @@
+using System.Data.Common;
+using System.Transactions;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Storage;
+using Npgsql;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>Tests PostgreSQL behavior that the fence must not change, and the situations in which a recorded token can be missing.</summary>
+[Tier.System]
+public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTest(databases, Provider.PostgreSql)
+{
+    [Fact]
+    public async Task Fenced_command_keeps_the_default_isolation_level_of_the_server()
+    {
+        Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Options=-c default_transaction_isolation=serializable" });
+
+        await LockedAsync(async () =>
+            (await Db.Database.SqlQuery<string>($"SELECT current_setting('transaction_isolation') AS \"Value\"").SingleAsync()).ShouldBe("serializable"));
+    }
+
+    [Theory]
+    [InlineData("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; SELECT 1")]
+    [InlineData("LOCK TABLE products; SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")]
+    public async Task No_fence_query_precedes_a_statement_that_must_be_first_in_its_transaction(string sql)
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await using var transaction = await Db.Database.BeginTransactionAsync();
+            await Db.Database.ExecuteSqlRawAsync(sql);
+            await BuyAsync(Db);
+            await transaction.CommitAsync();
+        });
+
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task Statement_that_must_be_first_is_still_checked_in_a_TransactionScope()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await Db.Products.CountAsync();
+            await BuyElsewhereAsync(Later);
+            using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
+            await Should.ThrowAsync<LockLostException>(() => Db.Database.ExecuteSqlRawAsync("LOCK TABLE products; UPDATE products SET stock = 0"));
+        });
+    }
+
+    [Fact]
+    public async Task Procedure_can_commit_and_is_checked_beforehand()
+    {
+        await TestDatabase.ScalarAsync(
+            Db, "CREATE OR REPLACE PROCEDURE sell(int) LANGUAGE plpgsql AS 'BEGIN UPDATE products SET stock = stock - 1 WHERE id = $1; COMMIT; END'");
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await Db.Database.ExecuteSqlAsync($"CALL sell({Id})");
+            await BuyElsewhereAsync(Later);
+            await Should.ThrowAsync<LockLostException>(() => Db.Database.ExecuteSqlAsync($"CALL sell({Id})"));
+        });
+
+        await StockShouldBeAsync(98);
+        Log.CountEvent(105).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Streamed_update_is_committed_while_its_rows_are_read()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            var sold = Db.Products.FromSql($"UPDATE products SET stock = stock - 1 WHERE id = {Id} RETURNING *").AsNoTracking();
+            await foreach (var product in sold.AsAsyncEnumerable())
+                await BuyInBulkAsync(NewContext());
+        });
+
+        await StockShouldBeAsync(98);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Wait_for_the_fence_row_uses_the_command_timeout_of_the_context(bool isFenced)
+    {
+        Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Command Timeout=0" });
+        Db.Database.SetCommandTimeout(1);
+        var earlier = Own(Database.NewShop());
+        await earlier.Database.BeginTransactionAsync();
+        await earlier.GuardAsync(new FakeLease(new LockName($"product:{Id}"), Ttl: LeaseOptions.MaxTtl));
+
+        var failure = await Record.ExceptionAsync(() => LockedAsync(() => BuyAsync(Db), isFenced ? new FencedSell(Id) : null).WithTestTimeout());
+
+        failure.ShouldNotBeNull().ToString().ShouldContain(nameof(NpgsqlException));
+    }
+
+    [Fact]
+    public async Task Second_context_is_rejected_if_the_transaction_that_recorded_the_token_was_terminated()
+    {
+        Start();
+        await Db.Database.BeginTransactionAsync();
+
+        await LockedAsync(async () =>
+        {
+            await Db.Products.CountAsync();
+            await Database.BreakAsync(Db);
+            await BuyElsewhereAsync(Later);
+            await Should.ThrowAsync<LockLostException>(() => BuyInBulkAsync(NewContext()));
+        });
+
+        await StockShouldBeAsync(99);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Rejection_after_a_terminated_transaction_does_not_need_a_committed_newer_token(bool usesSqlFence)
+    {
+        Start();
+        await Db.Database.BeginTransactionAsync();
+        var (fence, newerHolder, second) = (new SqlFence(dialect: SqlFenceDialect.PostgreSql), Own(Database.NewShop()), Own(Database.NewShop()));
+
+        await LockedAsync(async () =>
+        {
+            await Db.Products.CountAsync();
+            await Database.BreakAsync(Db);
+            await fence.GuardAsync((await newerHolder.Database.BeginTransactionAsync()).GetDbTransaction(), Later);
+            var other = (await second.Database.BeginTransactionAsync()).GetDbTransaction();
+
+            var rejection = await Should.ThrowAsync<LockLostException>(
+                async () => await (usesSqlFence ? fence.GuardAsync(other, Held) : BuyInBulkAsync(NewContext())));
+            rejection.Message.ShouldContain("the database terminated the connection");
+        });
+
+        await StockShouldBeAsync(100);
+    }
+
+    [Fact]
+    public async Task Second_context_does_not_rely_on_a_fence_row_locked_in_another_schema()
+    {
+        Start();
+        await TestDatabase.ScalarAsync(Db, $"CREATE SCHEMA beside{Id}; CREATE TABLE beside{Id}.lock_fence (LIKE lock_fence INCLUDING ALL)");
+        await Db.Database.BeginTransactionAsync();
+        await TestDatabase.ScalarAsync(Db, $"SET LOCAL search_path TO beside{Id}, public");
+
+        await LockedAsync(async () =>
+        {
+            await Db.Products.CountAsync();
+            await NewContext().Products.CountAsync();
+            await Should.ThrowAsync<LockLostException>(() => BuyElsewhereAsync(new FakeLease(Held.Name, Held.FencingToken.Value - 1)));
+        });
+
+        await StockShouldBeAsync(100);
+    }
+
+    [Fact]
+    public async Task Token_that_the_driver_has_rolled_back_is_checked_again_at_the_commit()
+    {
+        Start();
+        await using var transaction = await Db.Database.BeginTransactionAsync();
+        var raw = transaction.GetDbTransaction();
+        await raw.SaveAsync("before");
+        FakeLease later = null!;
+        await LockedAsync(() => Task.FromResult(later = Later));
+        await raw.RollbackAsync("before");
+        await LockedAsync(() => Db.Database.ExecuteSqlAsync($"SET LOCAL lock_timeout = 0"));
+
+        await BuyElsewhereAsync(later);
+
+        await Should.ThrowAsync<LockLostException>(() => transaction.CommitAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Token_is_recorded_in_the_tenant_that_an_interceptor_selects(bool forTransaction)
+    {
+        var tenant = new TenantChoice($"tenant{Id}", forTransaction);
+        var inTenant = Database with { ConnectionString = $"{Database.ConnectionString};Search Path={tenant.Schema}" };
+        await TestDatabase.ScalarAsync(Own(inTenant.NewShop()), $"CREATE SCHEMA {tenant.Schema}; {Db.Database.GenerateCreateScript()}");
+        Start();
+        var options = new DbContextOptionsBuilder<ShopDb>(Scope.GetRequiredService<DbContextOptions<ShopDb>>());
+        var db = Own(new ShopDb(options.AddInterceptors(tenant).Options));
+
+        await LockedAsync(async () =>
+        {
+            await db.Products.CountAsync();
+            tenant.IsChosen = true;
+            await using var transaction = await db.Database.BeginTransactionAsync();
+            (await db.Products.CountAsync()).ShouldBe(0);
+            await transaction.CommitAsync();
+
+            (await TestDatabase.ScalarAsync(Own(inTenant.NewShop()), "SELECT token FROM lock_fence")).ShouldBe(Held.FencingToken.Value);
+        });
+
+        Log.CountEvent(110).ShouldBe(0);
+    }
+
+    private sealed class TenantChoice(string schema, bool forTransaction) : IDbConnectionInterceptor, IDbTransactionInterceptor
+    {
+        public string Schema => schema;
+
+        public bool IsChosen { get; set; }
+
+        public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default) =>
+            forTransaction ? Task.CompletedTask : MoveAsync(connection, "SESSION");
+
+        public async ValueTask<DbTransaction> TransactionStartedAsync(
+            DbConnection connection, TransactionEndEventData eventData, DbTransaction result, CancellationToken cancellationToken = default)
+        {
+            await (forTransaction ? MoveAsync(connection, "LOCAL") : Task.CompletedTask);
+            return result;
+        }
+
+        private async Task MoveAsync(DbConnection connection, string extent)
+        {
+            await using var command = connection.CreateCommand();
+            command.CommandText = $"SET {extent} search_path TO {(IsChosen ? schema : "public")}";
+            await command.ExecuteNonQueryAsync();
+        }
+    }
+}

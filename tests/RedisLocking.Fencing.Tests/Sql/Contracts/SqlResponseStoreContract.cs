@@ -1,0 +1,122 @@
+using System.Data.Common;
+using System.Security.Cryptography;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Fencing.Tests.Sql;
+
+/// <summary>Verifies that a response and its data are committed atomically, and that the newest request takes precedence.</summary>
+public abstract class SqlResponseStoreContract(Driver driver)
+{
+    private static readonly LockName Name = "idempotency:a";
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+    private static readonly byte[] Request = [1, 0, 255], OtherRequest = [1, 0, 254], Response = [0, 128, 255];
+
+    [Fact]
+    public async Task Response_is_committed_together_with_its_data()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        var store = database.ResponseStore;
+        (await store.BeginAsync(Name, new(5), Request, Day)).Token.Value.ShouldBe(5);
+
+        await WriteAsync(database, token: 5, commits: false);
+        (await store.FindAsync(Name)).ShouldNotBeNull().Answer.HasValue.ShouldBeFalse();
+        (await database.TokensAsync()).ShouldBeEmpty();
+
+        await WriteAsync(database, token: 5, commits: true);
+        var record = await store.BeginAsync(Name, new(6), Request, Day);
+        (record.Token.Value, record.IsOf(Request)).ShouldBe((5, true));
+        record.Answer!.Value.ToArray().ShouldBe(Response);
+        (await database.TokensAsync()).ShouldBe([5]);
+    }
+
+    [Fact]
+    public async Task Request_that_has_lost_its_lock_commits_nothing_after_the_next_one_has_started()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        var store = database.ResponseStore;
+        await store.BeginAsync(Name, new(5), Request, Day);
+        await store.BeginAsync(Name, new(6), Request, Day);
+
+        (await WriteAsync(database, token: 5, commits: true).ShouldThrowAsync<LockLostException>()).Message.ShouldContain("idempotent_answers");
+        (await store.KeepAsync(new AnswerToKeep(Name, new(5), Request, Response, Day))).ShouldBeFalse();
+        await WriteAsync(database, token: 6, commits: true);
+
+        (await database.TokensAsync()).ShouldBe([6]);
+    }
+
+    [Fact]
+    public async Task Idempotency_key_belongs_to_one_request_until_its_record_expires()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        var store = database.ResponseStore;
+        (await store.FindAsync(Name)).ShouldBeNull();
+        (await store.KeepAsync(new AnswerToKeep(Name, new(5), Request, Response, Day))).ShouldBeTrue();
+
+        (await store.BeginAsync(Name, new(6), OtherRequest, Day)).IsOf(Request).ShouldBeTrue();
+        await database.ExecuteAsync($"UPDATE idempotent_answers SET ends_at = {driver.DaysAgo(1)}");
+
+        (await store.FindAsync(Name)).ShouldBeNull();
+        var record = await store.BeginAsync(Name, new(7), OtherRequest, Day);
+        (record.Token.Value, record.IsOf(OtherRequest), record.Answer.HasValue).ShouldBe((7, true, false));
+    }
+
+    [Fact]
+    public async Task Pending_record_is_taken_over_only_by_the_same_request_with_a_newer_token()
+    {
+        const long Token = 9_007_199_254_740_990;
+        await using var database = await TestDatabase.CreateAsync(driver);
+        var store = database.ResponseStore;
+        await store.BeginAsync(Name, new(Token), Request, Day);
+
+        (await store.BeginAsync(Name, new(Token - 1), Request, Day)).Token.Value.ShouldBe(Token);
+        (await store.BeginAsync(Name, new(Token + 1), (byte[])[.. Request, 0], Day)).Token.Value.ShouldBe(Token);
+        (await store.BeginAsync(Name, new(Token + 1), Request, Day)).Token.Value.ShouldBe(Token + 1);
+        (await store.FindAsync(Name)).ShouldNotBeNull().Token.Value.ShouldBe(Token + 1);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(300_000)]
+    public async Task Response_of_any_size_can_be_stored_twice_and_is_read_intact(int size)
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        var response = new AnswerToKeep(new string('\\', LockName.MaxBytes), new(5), Request, RandomNumberGenerator.GetBytes(size), 365 * Day);
+
+        (await database.ResponseStore.KeepAsync(response)).ShouldBeTrue();
+        (await database.ResponseStore.KeepAsync(response)).ShouldBeTrue();
+
+        (await database.ResponseStore.FindAsync(response.Name)).ShouldNotBeNull().Answer.ShouldNotBeNull().Span.SequenceEqual(response.Answer.Span).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Record_expires_by_the_clock_of_the_database()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        await database.ResponseStore.BeginAsync("short", new(5), Request, TimeSpan.FromMilliseconds(200));
+        await database.ResponseStore.BeginAsync("long", new(5), Request, TimeSpan.FromMinutes(2));
+
+        await Eventually.BecomesTrueAsync(async () => await database.ResponseStore.FindAsync("short") is null, "the record has expired");
+
+        (await database.ResponseStore.FindAsync("long")).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task Response_store_reports_a_database_that_cannot_be_opened_as_unavailable()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver, withTables: false);
+        var settings = new DbConnectionStringBuilder { ConnectionString = database.ConnectionString };
+        settings[driver.Dialect == SqlFenceDialect.Sqlite ? "Data Source" : "Database"] = $"{database.Name}/absent";
+        await using var absent = driver.Factory.CreateDataSource(settings.ConnectionString);
+
+        await new SqlAnswerStore(absent, driver.Dialect).FindAsync(Name).AsTask().ShouldThrowAsync<LockUnavailableException>();
+    }
+
+    private static async Task WriteAsync(TestDatabase database, long token, bool commits)
+    {
+        await using var writer = await database.BeginAsync();
+        await writer.WriteAsync(new TestLease("order:42", token));
+        await database.ResponseStore.KeepAsync(writer.Transaction, new AnswerToKeep(Name, new(token), Request, Response, Day));
+        if (commits)
+            await writer.CommitAsync();
+    }
+}

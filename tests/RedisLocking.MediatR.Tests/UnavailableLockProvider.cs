@@ -1,0 +1,26 @@
+namespace RedisLocking.MediatR.Tests;
+
+/// <summary>A lock provider whose store is always unavailable.</summary>
+internal sealed class UnavailableLockProvider : ILockProvider
+{
+    public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => new UnavailableLock(name);
+
+    public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => new UnavailableLock(name);
+
+    public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) => new UnavailableLock(name);
+
+    public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) => new UnavailableLock(name);
+
+    public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks) => new UnavailableLock(locks[0].Name);
+
+    private sealed class UnavailableLock(LockName name) : IDistributedLock
+    {
+        public LockName Name => name;
+
+        public ValueTask<ILockLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) =>
+            throw new LockUnavailableException(name, "The store is down.");
+
+        public ValueTask<ILockLease> AcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) =>
+            throw new LockUnavailableException(name, "The store is down.");
+    }
+}

@@ -1,0 +1,152 @@
+namespace RedisLocking.SetUp.Tests.Applications;
+
+/// <summary>Verifies that <c>AddRedisLocks</c> is the only call that an application needs, and that it reports attributes that have no effect.</summary>
+[Tier.System]
+public sealed class AddRedisLocksSetupTests
+{
+    private const string Locked = """app.MapPost("/", [Locked("a")] () => Work.Run());""";
+    private const string Settings = """builder.Configuration["RedisLocking:OperationDeadline"] = "00:00:20";""";
+    private const string Connected = """builder.Configuration["ConnectionStrings:Redis"] = args[0];""";
+
+    private static readonly Application Shop = new(Pipeline: Locked)
+    {
+        Builder = $"builder.AddRedisLocks(); {Settings} {Connected}",
+        Provider = ".AddOptions()",
+    };
+
+    private static readonly Application WithRequest = Shop with
+    {
+        Head = "using MediatR;",
+        Services = ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>())",
+        Pipeline = """app.MapPost("/", (ISender sender) => sender.Send(new Pay(1)));""",
+        Types = """
+            [Locked("order:{Id}")] public record Pay(int Id) : IRequest;
+            public class Handler : IRequestHandler<Pay> { public Task Handle(Pay request, CancellationToken ct) => Work.Run(); }
+            """,
+    };
+
+    [Fact]
+    public Task AddRedisLocks_alone_locks_an_endpoint() => Shop.ShouldBeLockedAsync();
+
+    [Fact]
+    public Task AddRedisLocks_alone_locks_a_MediatR_request_and_returns_409_for_a_conflict() => WithRequest.ShouldBeLockedAsync();
+
+    [Fact]
+    public Task AddRedisLocks_works_on_IHostBuilder() =>
+        (Shop with { Builder = $"builder.Host.AddRedisLocks(); {Settings} {Connected}" }).ShouldBeLockedAsync();
+
+    [Theory]
+    [InlineData("""builder.AddRedisLocks("locks"); builder.Configuration["ConnectionStrings:locks"] = args[0];""")]
+    [InlineData("builder.AddRedisLocks(configure: options => options.ConnectionString = args[0]);")]
+    [InlineData("builder.AddRedisLocks(); builder.Services.AddInMemoryLocking();")]
+    [InlineData("""
+        builder.AddRedisLocks(connectionName: null);
+        builder.Services.AddSingleton<StackExchange.Redis.IConnectionMultiplexer>(_ => StackExchange.Redis.ConnectionMultiplexer.Connect(args[0]));
+        """)]
+    public Task AddRedisLocks_supports_other_connections_and_providers(string setUp) => (Shop with { Builder = setUp + Settings }).ShouldBeLockedAsync();
+
+    [Fact]
+    public Task Startup_fails_if_the_named_connection_string_is_missing() =>
+        (Shop with { Builder = $"""builder.AddRedisLocks("locks"); {Connected}""" }).ShouldNotStartAsync("no ConnectionStrings:locks");
+
+    [Fact]
+    public Task Startup_fails_if_an_adapter_package_is_missing() =>
+        (WithRequest with { Without = "RedisLocking.MediatR" }).ShouldNotStartAsync("Add the package RedisLocking.MediatR.");
+
+    [Theory]
+    [InlineData("""public class Orders { [Locked("order:{id}")] public Task PayAsync(int id) => Work.Run(); }""", "Orders.PayAsync is [Locked]")]
+    [InlineData("""[Locked("order")] public class Orders;""", "Orders is [Locked]")]
+    public async Task Startup_fails_for_an_attribute_on_a_service_unless_a_reader_is_declared(string types, string expectedError)
+    {
+        var shop = Shop with { Services = ".AddScoped<Orders>()", Types = types };
+
+        await shop.ShouldNotStartAsync(expectedError);
+        (await (shop with { Head = "[assembly: ReadsLockAttributes(AttributePlaces.Services)]" }).RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
+    }
+
+    [Fact]
+    public async Task Locked_service_method_can_be_an_endpoint_handler() => (await (Shop with
+    {
+        Services = ".AddSingleton<Orders>()",
+        Pipeline = """app.MapPost("/", app.Services.GetRequiredService<Orders>().PayAsync);""",
+        Types = """public class Orders { [Locked("a")] public Task PayAsync() => Work.Run(); }""",
+    }).RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
+
+    [Fact]
+    public async Task A_service_method_with_the_template_of_an_endpoint_is_logged_and_the_application_starts()
+    {
+        var shop = Shop with
+        {
+            Services = ".AddScoped<Orders>()",
+            Pipeline = """app.MapPost("/", [Locked("a")] (Orders orders) => orders.PayAsync());""",
+            Types = """public class Orders { [Locked("a")] public Task PayAsync() => Work.Run(); }""",
+        };
+
+        var output = await shop.RunAsync();
+
+        output.ShouldContain("Orders.PayAsync is [Locked], but the attribute has no effect on a service.");
+        output.ShouldEndWith(ApplicationRuns.RanOnce);
+    }
+
+    [Theory]
+    [InlineData("{body:emial}", "{body:emial} does not match any input")]
+    [InlineData("{email}", "is written {body:email}")]
+    [InlineData("{form:email}", "{form:email} does not match any input")]
+    [InlineData("{value:basket}", """options.AddValue("basket", context => …)""")]
+    public Task Startup_fails_if_a_placeholder_can_never_have_a_value(string placeholder, string expectedError) => (Shop with
+    {
+        Pipeline = $$"""app.MapPost("/", [Locked("a:{{placeholder}}")] (User user) => Work.Run());""",
+        Types = "public record User(string Email);",
+    }).ShouldNotStartAsync(expectedError);
+
+    [Theory]
+    [InlineData("a:{slgu}", "no start: ")]
+    [InlineData("a:{slug}", ApplicationRuns.RanOnce)]
+    public async Task UseMvc_placeholder_is_validated_against_the_attribute_route(string template, string result) => (await (Shop with
+    {
+        Head = "using Microsoft.AspNetCore.Mvc;",
+        Services = ".AddControllers(options => options.EnableEndpointRouting = false)",
+        Pipeline = "app.UseMvc();",
+        Types = $$"""public class Orders : ControllerBase { [HttpPost("{slug=one}"), Locked("{{template}}")] public Task Pay() => Work.Run(); }""",
+    }).RunAsync()).Split('\n')[^1].ShouldStartWith(result);
+
+    [Fact]
+    public Task Startup_fails_for_an_unmatched_placeholder_on_a_parameterless_handler() =>
+        (Shop with { Pipeline = """app.MapPost("/", [Locked("a:{id}")] () => Work.Run());""" }).ShouldNotStartAsync("{id} does not match any input");
+
+    [Fact]
+    public async Task Value_that_the_handler_reads_from_the_request_requires_WhenValueIsMissing()
+    {
+        const string Endpoint = """app.MapPost("/", [Locked("a", "b:{form:x}")] (HttpRequest request) => Work.Run());""";
+        var chosen = Endpoint.Replace("\")]", "\", WhenValueIsMissing = WhenValueIsMissing.Proceed)]", StringComparison.Ordinal);
+
+        await (Shop with { Pipeline = Endpoint }).ShouldNotStartAsync("set WhenValueIsMissing");
+        (await (Shop with { Pipeline = chosen }).RunAsync()).ShouldEndWith(ApplicationRuns.RanOnce);
+    }
+
+    [Fact]
+    public Task Startup_fails_if_a_request_refers_to_an_unknown_value_function() =>
+        (WithRequest with { Types = WithRequest.Types.Replace("{Id}", "{value:basket}", StringComparison.Ordinal) }).ShouldNotStartAsync("has no function");
+
+    [Fact]
+    public Task Startup_fails_when_Inner_does_not_refer_to_a_request() =>
+        (WithRequest with { Types = WithRequest.Types.Replace("\"order:{Id}\"", "Inner = \"Id\"", StringComparison.Ordinal) })
+            .ShouldNotStartAsync("names a collection or a single value");
+
+    [Fact]
+    public async Task Analyzer_warns_if_no_setup_method_is_called() => (await (Shop with { Builder = "" }).WarningsAsync()).ShouldBe(["RL0010"]);
+
+    [Theory]
+    [InlineData("using FastEndpoints;", "AddIdempotency()", "first: 200, duplicate: 200, runs: 2")]
+    [InlineData("using FastEndpoints;", "AddIdempotency(config => config.InMemoryCacheSize = 1_000_000)", "first: 200, duplicate: 200, runs: 2")]
+    [InlineData("", "AddIdempotency()", "first: 204, duplicate: 204, runs: 2")]
+    [InlineData("", "AddIdempotency(null)", "first: 204, duplicate: 204, runs: 2")]
+    [InlineData("using FastEndpoints;", "AddIdempotency(configure: options => options.Application = \"shop\")", "first: 204, duplicate: 204, runs: 2")]
+    public async Task AddIdempotency_resolves_to_the_FastEndpoints_method_when_both_apply(string head, string call, string result) => (await new Application(
+        $".{call}",
+        """
+        var isOurs = builder.Services.Any(service => service.ServiceType.Name == "IdempotentEndpoints");
+        app.MapPost("/", async () => { await Work.Run(); return isOurs ? Results.NoContent() : Results.Ok(); });
+        """)
+    { Head = head }.RunAsync()).ShouldBe(result);
+}

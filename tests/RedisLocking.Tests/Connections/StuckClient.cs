@@ -1,0 +1,28 @@
+using System.Reflection;
+using StackExchange.Redis;
+
+namespace RedisLocking.Tests.Connections;
+
+/// <summary>
+/// Puts a client into the state that results from a race, when it opens a connection while the previous one is still closing
+/// (<c>PhysicalBridge.OnDisconnected</c>). The client then reports that it's connected, but has no connection.
+/// </summary>
+internal static class StuckClient
+{
+    private const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
+
+    public static async Task DropConnectionAsync(IConnectionMultiplexer client)
+    {
+        foreach (var endPoint in client.GetEndPoints())
+        {
+            var bridge = GetFieldValue(GetFieldValue(client.GetServer(endPoint), "server"), "interactive");
+            bridge.GetType().GetField("physical", Hidden)!.SetValue(bridge, null);
+        }
+
+        client.IsConnected.ShouldBeTrue();
+        var ping = await Should.ThrowAsync<Exception>(() => client.GetDatabase().PingAsync());
+        (ping is RedisConnectionException or TaskCanceledException).ShouldBeTrue(ping.ToString()); // Client 2.x cancels the call.
+    }
+
+    private static object GetFieldValue(object owner, string field) => owner.GetType().GetField(field, Hidden)!.GetValue(owner)!;
+}

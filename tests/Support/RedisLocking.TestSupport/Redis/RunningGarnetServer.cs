@@ -1,0 +1,48 @@
+using System.Diagnostics;
+using System.Reflection;
+using Xunit;
+
+namespace RedisLocking.TestSupport;
+
+/// <summary>
+/// Represents a running Garnet server. All servers of a test process share one RedisLocking.TestGarnet process, because each new process would spend
+/// seconds on JIT compilation. That process exits when its input is closed.
+/// </summary>
+internal sealed class RunningGarnetServer(int port, string error) : IRunningServer
+{
+    private static readonly string HostAssemblyPath =
+        typeof(RunningGarnetServer).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(attribute => attribute.Key == "TestGarnet").Value!;
+
+    private static readonly Lazy<Process> Host =
+        new(() => Process.Start(new ProcessStartInfo("dotnet", [HostAssemblyPath]) { RedirectStandardInput = true, RedirectStandardOutput = true })!);
+
+    private static readonly SemaphoreSlim Gate = new(1);
+
+    public int Id => Host.Value.Id;
+
+    public bool HasExited => error.Length > 0 || Host.Value.HasExited;
+
+    public string Log => error;
+
+    public static async Task<RunningGarnetServer> StartAsync(int port) => new(port, await SendAsync($"start {port}"));
+
+    public void Pause() => Assert.Skip(RedisSource.NeedsRealRedis);
+
+    public void Resume() => Assert.Skip(RedisSource.NeedsRealRedis);
+
+    public async ValueTask DisposeAsync() => await SendAsync($"stop {port}");
+
+    private static async Task<string> SendAsync(string command)
+    {
+        await Gate.WaitAsync();
+        try
+        {
+            await Host.Value.StandardInput.WriteLineAsync(command);
+            return await Host.Value.StandardOutput.ReadLineAsync().WaitAsync(TestTimeouts.LongOperation) ?? "The Garnet host has exited. See its standard error output.";
+        }
+        finally
+        {
+            Gate.Release();
+        }
+    }
+}
