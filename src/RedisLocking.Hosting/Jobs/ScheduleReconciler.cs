@@ -67,8 +67,13 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     private Reconciliation ReconcileFirst(JobStatus status, DateTimeOffset start)
     {
         var previous = status.Scheduler ?? (status.StartedBy is { Schedule: not null } starter ? starter : null);
-        var result = FindUnknownRun(status) is { } unknownRun ? ReconcileWithUnknownRun(status, unknownRun, start) : ReconcileWithRecordedSchedule(previous?.Schedule, status, start);
-        return previous is null || previous.IsSameApplication(scheduler) ? result : new Reconciliation(result.Since, result.MustRecord) { OtherApplication = previous };
+        var result = FindUnknownRun(status) is { } unknownRun
+            ? ReconcileWithUnknownRun(status, unknownRun, start)
+            : ReconcileWithRecordedSchedule(previous?.Schedule, status, start);
+        if (previous is null || previous.IsSameApplication(scheduler))
+            return result;
+
+        return new Reconciliation(result.Since, result.MustRecord) { OtherApplication = previous };
     }
 
     private Reconciliation ReconcileWithUnknownRun(JobStatus status, DateTimeOffset unknownRun, DateTimeOffset start)

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Core.Locks;
-using RedisLocking.TestSupport;
 
 namespace RedisLocking.Abstractions.Tests.Leases;
 

@@ -21,8 +21,8 @@ public sealed class InteractivePageTests
             app => app.MapRazorComponents<Club>().DisableLocking().ForRoute(route).RequireLock("a"),
             services: services => _ = hasRenderModes ? services.AddRazorComponents().AddInteractiveServerComponents() : services.AddRazorComponents());
 
-        app.Logs.Ours(LogLevel.Warning).Select(line => (int?)line.Id).SingleOrDefault().ShouldBe(warning);
-        app.Logs.Ours(LogLevel.Warning).ShouldAllBe(line => line.Text.Contains(nameof(InteractivePageTests)) && line.Text.Contains("TryAcquireAsync"));
+        app.Logs.FromLibrary(LogLevel.Warning).Select(line => (int?)line.Id).SingleOrDefault().ShouldBe(warning);
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldAllBe(line => line.Text.Contains(nameof(InteractivePageTests)) && line.Text.Contains("TryAcquireAsync"));
     }
 
     [Route("/interactive"), InteractiveServer]

@@ -126,7 +126,7 @@ public sealed class AddEndpointLockingTests
             app => app.MapPost("/", [Idempotent] () => ""), services => services.AddSingleton(own).AddSingleton(isAnswerStore ? own : locks.Answers));
 
         app.Logs.Lines
-            .Count(line => line.Text.Contains("AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<KeepsNothing>())", StringComparison.Ordinal))
+            .Count(line => line.Text.Contains("AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<FailingResponseStore>())", StringComparison.Ordinal))
             .ShouldBe(warnings);
     }
 

@@ -226,8 +226,8 @@ public abstract partial class ReloadTests
     {
         await using var transaction = await BeginGuardedAsync();
         _db.ChangeTracker.Clear();
-        var order = new Order { Id = state == EntityState.Added ? new(Guid.NewGuid()) : _id, Address = new() { Number = 7 }, Document = new() { Number = 7 },
-            Price = new() { Number = 7 } };
+        var id = state == EntityState.Added ? new(Guid.NewGuid()) : _id;
+        var order = new Order { Id = id, Address = new() { Number = 7 }, Document = new() { Number = 7 }, Price = new() { Number = 7 } };
         _ = state switch { EntityState.Added => _db.Add(order), EntityState.Modified => _db.Update(order), _ => _db.Remove(order) };
 
         await _db.GuardAsync(FakeLease.New());

@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
-using RedisLocking.TestSupport;
 
 namespace RedisLocking.InMemory.Tests.DependencyInjection;
 

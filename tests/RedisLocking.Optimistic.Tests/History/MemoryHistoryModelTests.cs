@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Time.Testing;
-using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
-using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Listing;
 

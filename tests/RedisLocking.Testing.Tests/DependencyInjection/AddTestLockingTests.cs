@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
-using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.DependencyInjection;
 

@@ -172,8 +172,8 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
             return new(binding, input.Source is "query" ? [new ValueLocation("query", keys[^1])] : [], Bound: []);
 
         var locations = from key in input.Source is "header" ? [] : keys
-                     from source in input.Source is { } only ? [only] : MvcSources
-                     select new ValueLocation(source, key);
+                        from source in input.Source is { } only ? [only] : MvcSources
+                        select new ValueLocation(source, key);
         return new(HasCustomBinder(input.Type) ? null : binding, [.. locations], Bound: []);
     }
 

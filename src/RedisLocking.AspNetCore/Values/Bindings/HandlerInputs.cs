@@ -28,8 +28,8 @@ internal static class HandlerInputs
     private static IEnumerable<HandlerInput> FromAction(ActionDescriptor action)
     {
         var handlerInputs = from handler in (action as CompiledPageActionDescriptor)?.HandlerMethods ?? []
-                         from parameter in handler.Parameters
-                         select FromMvcParameter(parameter) with { PageHandler = handler };
+                            from parameter in handler.Parameters
+                            select FromMvcParameter(parameter) with { PageHandler = handler };
         return action.Parameters.Concat(action.BoundProperties).Select(FromMvcParameter).Concat(handlerInputs);
     }
 
