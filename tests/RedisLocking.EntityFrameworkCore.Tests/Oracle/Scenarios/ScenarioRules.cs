@@ -6,7 +6,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 /// Checks the invariants of every scenario, except for the <see cref="Allowances"/>:
 /// <list type="number">
 /// <item>Alone, or while another request waits for the lock, its results and rows match plain EF Core. No lock outlasts its work.</item>
-/// <item>Nothing is rejected unless a newer holder has recorded its token.</item>
+/// <item>Nothing is rejected unless a newer holder has recorded its token, or its snapshot has missed the commit of an earlier holder.</item>
 /// <item>A write is committed after a newer holder's read only if a warning explains the gap. The scenario can be either holder.</item>
 /// </list>
 /// </summary>
@@ -51,6 +51,14 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
 
     private static bool ReportsLoss(Exception? failure) => Outcome.Causes(failure).Any(cause => cause is LockLostException);
 
+    // See "Snapshots from before the lock" in docs/entity-framework-details.md. Without the failure, the earlier holder's update would be lost.
+    private static bool IsRejectedForMissedCommit(ScenarioRun visited, ScenarioRun plain)
+    {
+        var hasEarlierHolderCommitted = visited.Visitor is { Visit.Kind: VisitKind.EarlierHolder, HasRun: true };
+        var failure = visited.FirstDifference(plain)?.Actual?.Failure;
+        return hasEarlierHolderCommitted && Outcome.Causes(failure).Any(cause => cause is DbException { SqlState: "40001" });
+    }
+
     // A visitor needs the tables to exist from the beginning.
     private static bool CanMeet(Scenario scenario, Visit visit) => !scenario.Has(Setup.TenantIsEmpty) || visit.Place.Number == 0;
 
@@ -90,7 +98,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
 
         Waiters += kind == VisitKind.Waiter ? 1 : 0;
         StoppedHolders += kind == VisitKind.EarlierHolder && !visitor.HasRun ? 1 : 0;
-        if (visited.Compare(plain) is { } difference)
+        if (visited.Compare(plain) is { } difference && !IsRejectedForMissedCommit(visited, plain))
         {
             if (visited.FirstDifference(plain)?.Actual is not { } first || !ReportsLoss(first.Failure))
                 return ("It differs from plain EF Core without a LockLostException.", difference);
