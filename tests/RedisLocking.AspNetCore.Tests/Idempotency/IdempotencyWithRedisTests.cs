@@ -23,13 +23,18 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
             request.IndexOf("}:answer", StringComparison.Ordinal) is >= 0 and var record && calls.TryAdd(request[(record - 32)..], true)));
         await using var app = await StartAsync(network.Endpoint);
         await using var other = await StartAsync(network.Endpoint);
-        calls.Clear();
+
+        // After startup, each instance reads the same marker record in the background. Those calls don't belong to a request.
+        await Eventually.BecomesTrueAsync(() => !calls.IsEmpty, "the marker record is read");
+        var marker = calls.Keys.First()[..32];
 
         var response = await app.Http.PostAsync("orders/1", ["a"]).TextAsync();
-        calls.Count.ShouldBe(2);
+        CountRequestCalls().ShouldBe(2);
 
         (await other.Http.PostAsync("orders/1", ["a"]).TextAsync()).ShouldBe(response);
-        calls.Count.ShouldBe(3);
+        CountRequestCalls().ShouldBe(3);
+
+        int CountRequestCalls() => calls.Keys.Count(call => !call.StartsWith(marker, StringComparison.Ordinal));
     }
 
     [Theory]
