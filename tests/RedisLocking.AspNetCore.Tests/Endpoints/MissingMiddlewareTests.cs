@@ -81,7 +81,7 @@ public sealed class MissingMiddlewareTests
                 services.AddLocking();
                 services.Remove(services.Single(service => service.ServiceType == typeof(ILockProvider)));
             })))
-            .Message.ShouldContain("AddRedisLocking");
+            .Message.ShouldContain("AddRedisLocks");
 
     private static void Services(IServiceCollection services)
     {
