@@ -52,7 +52,8 @@ internal sealed class LockingTypes
     public AttributeData? FindLockedAttribute(ISymbol? symbol) => symbol?.GetAttributes().FirstOrDefault(attribute => IsLocked(attribute.AttributeClass));
 
     /// <summary>Returns the <c>[Idempotent]</c> attribute that is applied directly to the symbol, or null.</summary>
-    public AttributeData? FindIdempotentAttribute(ISymbol? symbol) => symbol?.GetAttributes().FirstOrDefault(attribute => IsIdempotent(attribute.AttributeClass));
+    public AttributeData? FindIdempotentAttribute(ISymbol? symbol) =>
+        symbol?.GetAttributes().FirstOrDefault(attribute => IsIdempotent(attribute.AttributeClass));
 
     /// <summary>Determines whether a GET or HEAD request acquires the lock, according to the attribute's <c>Methods</c> property.</summary>
     public static bool AppliesToGet(AttributeData locked) =>

@@ -29,7 +29,8 @@ internal static class StoreServices
         if (passwordFile is not null && !isRedis)
         {
             var passwordFileKey = $"{redis.Path}:{nameof(RedisLockOptions.PasswordFile)}";
-            throw ServiceSettings.CreateException([$"{passwordFileKey} is set, but {ConnectionStringKey} is not. Without it, the locks would be in this process."]);
+            var error = $"{passwordFileKey} is set, but {ConnectionStringKey} is not. Without it, the locks would be in this process.";
+            throw ServiceSettings.CreateException([error]);
         }
 
         var services = builder.Services;
@@ -73,7 +74,8 @@ internal static class StoreServices
 
     private static void AddReserve(this IServiceCollection services, string text, bool isRedis)
     {
-        var limit = MemoryLimit.Parse(text) ?? throw ServiceSettings.CreateException([$"{MemoryLimit.Name} must be {MemoryLimit.ExpectedFormat}; it is '{text}'."]);
+        var limit = MemoryLimit.Parse(text)
+            ?? throw ServiceSettings.CreateException([$"{MemoryLimit.Name} must be {MemoryLimit.ExpectedFormat}; it is '{text}'."]);
         if (!isRedis)
             throw ServiceSettings.CreateException([$"{MemoryLimit.Name} is set, but {ConnectionStringKey} is not. It limits only the memory of Redis."]);
         services.AddSingleton(limit);

@@ -204,8 +204,9 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         return string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } all ? all : null;
     }
 
-    private static RedisLockOptions Validate(RedisLockOptions options) =>
-        RedisLockOptionsRules.ValidateAndClone(options, static candidate => candidate.Quorum.Count == 0 ? $"{nameof(candidate.Quorum)} names no servers." : null);
+    private static RedisLockOptions Validate(RedisLockOptions options) => RedisLockOptionsRules.ValidateAndClone(
+        options,
+        static candidate => candidate.Quorum.Count == 0 ? $"{nameof(candidate.Quorum)} names no servers." : null);
 
     private static RedisConnection Connect(ProviderSetup setup, string server) =>
         RedisConnection.Create(server, setup.Clock, setup.Logger, setup.Options.Credentials);

@@ -18,13 +18,16 @@ internal static class EntryKey
         try
         {
             var bytes = StrictUtf8.GetByteCount(key);
-            return bytes <= StoreLimits.MaxKeyBytes
-                ? key
-                : throw new ArgumentException($"A {description} must be 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{Printable.Text(key, 64)}'.", paramName);
+            if (bytes <= StoreLimits.MaxKeyBytes)
+                return key;
+
+            var message = $"A {description} must be 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{Printable.Text(key, 64)}'.";
+            throw new ArgumentException(message, paramName);
         }
         catch (EncoderFallbackException exception)
         {
-            throw new ArgumentException($"A {description} must be valid Unicode; it has an unpaired surrogate at index {exception.Index}.", paramName, exception);
+            var message = $"A {description} must be valid Unicode; it has an unpaired surrogate at index {exception.Index}.";
+            throw new ArgumentException(message, paramName, exception);
         }
     }
 }

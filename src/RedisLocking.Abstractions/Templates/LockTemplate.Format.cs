@@ -28,9 +28,11 @@ public sealed partial class LockTemplate
     public LockName Format(params ReadOnlySpan<string?> values)
     {
         var text = JoinTruncated(Modify(values, ApplyModifiersAndValidate));
-        return Fits(text)
-            ? new LockName(text)
-            : throw new LockTemplateValueException(FindPlaceholderWithLongestValue(values), $"makes the name of the lock longer than {LockName.MaxBytes} bytes");
+        if (Fits(text))
+            return new LockName(text);
+
+        var culprit = FindPlaceholderWithLongestValue(values);
+        throw new LockTemplateValueException(culprit, $"makes the name of the lock longer than {LockName.MaxBytes} bytes");
     }
 
     /// <summary>
@@ -57,7 +59,8 @@ public sealed partial class LockTemplate
 
     private static bool IsValidUnicode(string value) => Utf16.IndexOfLoneSurrogate(value) < 0 && !value.Contains(ReversedByteOrderMark);
 
-    private static string ReplaceInvalidUnicode(string value) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(value)).Replace(ReversedByteOrderMark, '\uFFFD');
+    private static string ReplaceInvalidUnicode(string value) =>
+        Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(value)).Replace(ReversedByteOrderMark, '\uFFFD');
 
     private static string ApplyModifiersAndValidate(LockPlaceholder placeholder, string value)
     {

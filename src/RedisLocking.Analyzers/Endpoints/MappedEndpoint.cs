@@ -39,10 +39,15 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
     }
 
     /// <summary>Returns the effective idempotency <c>Key</c> template, if a chained convention or the handler specifies one.</summary>
-    public IEnumerable<TemplateLiteral> FindKey(CancellationToken cancellationToken) =>
-        FindLastConvention(types.IsIdempotencyConvention) is { } convention
-            ? convention.Arguments.Skip(1).SelectMany(argument => argument.Descendants()).SelectMany(TemplateLiteral.FindKey)
-            : TemplateLiteral.FindAll(types.FindIdempotentAttribute(Handler), "Key", (FindArgument(map, "handler") ?? map).Syntax.GetLocation(), cancellationToken);
+    public IEnumerable<TemplateLiteral> FindKey(CancellationToken cancellationToken)
+    {
+        if (FindLastConvention(types.IsIdempotencyConvention) is { } convention)
+            return convention.Arguments.Skip(1).SelectMany(argument => argument.Descendants()).SelectMany(TemplateLiteral.FindKey);
+
+        var attribute = types.FindIdempotentAttribute(Handler);
+        var location = (FindArgument(map, "handler") ?? map).Syntax.GetLocation();
+        return TemplateLiteral.FindAll(attribute, "Key", location, cancellationToken);
+    }
 
     // The last convention in a chain takes precedence, as in MapPost(…).RequireLock(…).DisableLocking().
     private IInvocationOperation? FindLastConvention(Func<IMethodSymbol, bool> predicate)

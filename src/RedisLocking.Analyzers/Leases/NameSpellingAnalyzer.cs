@@ -34,7 +34,9 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
         var name = (InterpolatedStringExpressionSyntax)context.Node;
         var model = context.SemanticModel;
         var call = (name.Parent as ArgumentSyntax)?.Parent?.Parent;
-        var target = call is BaseObjectCreationExpressionSyntax && GetTypeInfo(call).Type is { Name: "LockName" } created ? created : GetTypeInfo(name).ConvertedType;
+        var target = call is BaseObjectCreationExpressionSyntax && GetTypeInfo(call).Type is { Name: "LockName" } created
+            ? created
+            : GetTypeInfo(name).ConvertedType;
         if (target?.ToDisplayString().TrimEnd('?') is not ("RedisLocking.LockName" or "RedisLocking.LockNameInterpolatedStringHandler"))
             return;
         if (IsJobOrElectionName(name))
@@ -94,7 +96,8 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
     private static ILookup<string, (string Text, bool IsOnType)> TemplatesByShape(SourceNames names, LockingTypes types) =>
         (from call in names.Find("Locked", "LockedAttribute", "RequireLock").Select(name => SourceNames.Qualified(name).Parent!)
          where names.Bind(call) is [IMethodSymbol method] && (types.IsLocked(method.ContainingType) || types.IsRequireLock(method))
-         from text in call.ChildNodes().Skip(1).SelectMany(arguments => arguments.DescendantNodes(node => names.GetConstantString(node) is null)).Select(names.GetConstantString)
+         from arguments in call.ChildNodes().Skip(1)
+         from text in arguments.DescendantNodes(node => names.GetConstantString(node) is null).Select(names.GetConstantString)
          where text is not null
          select (Text: text, IsOnType: call.Parent?.Parent is TypeDeclarationSyntax))
         .ToLookup(template => string.Join("{}", template.Text.Split('{', '}').Where((_, index) => index % 2 == 0)), StringComparer.Ordinal);

@@ -23,7 +23,13 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
     {
         ArgumentNullException.ThrowIfNull(context);
         int[] lockStatusCodes = [StatusCodes.Status400BadRequest, options.Value.RejectionStatusCode, StatusCodes.Status503ServiceUnavailable];
-        int[] idempotencyStatusCodes = [.. lockStatusCodes, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status422UnprocessableEntity];
+        int[] idempotencyStatusCodes =
+        [
+            .. lockStatusCodes,
+            StatusCodes.Status410Gone,
+            StatusCodes.Status413PayloadTooLarge,
+            StatusCodes.Status422UnprocessableEntity,
+        ];
         foreach (var description in context.Results)
         {
             var action = description.ActionDescriptor;
@@ -68,7 +74,16 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
             : [KeyHeader.Name];
         var parameters = description.ParameterDescriptions;
         foreach (var name in headers.Except(parameters.Select(static parameter => parameter.Name), StringComparer.OrdinalIgnoreCase).ToList())
-            parameters.Add(new() { Name = name, Source = BindingSource.Header, Type = typeof(string), ModelMetadata = StringMetadata, IsRequired = policy.RequireKey });
+        {
+            parameters.Add(new()
+            {
+                Name = name,
+                Source = BindingSource.Header,
+                Type = typeof(string),
+                ModelMetadata = StringMetadata,
+                IsRequired = policy.RequireKey,
+            });
+        }
     }
 
     private static ApiResponseType CreateProblemResponse(int statusCode) => new()

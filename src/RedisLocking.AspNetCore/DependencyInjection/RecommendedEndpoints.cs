@@ -12,7 +12,12 @@ namespace RedisLocking.AspNetCore.DependencyInjection;
 internal static class RecommendedEndpoints
 {
     // Clients that send no key are unaffected, and a duplicate of a running request waits for its response. The size is Kestrel's default limit.
-    private static readonly IdempotencyPolicy DefaultIdempotencyPolicy = new() { RequireKey = false, Wait = TimeSpan.FromSeconds(30), MaxRequestBytes = 30_000_000 };
+    private static readonly IdempotencyPolicy DefaultIdempotencyPolicy = new()
+    {
+        RequireKey = false,
+        Wait = TimeSpan.FromSeconds(30),
+        MaxRequestBytes = 30_000_000,
+    };
 
     public static void Add(IServiceCollection services)
     {

@@ -18,7 +18,8 @@ internal sealed class RouteSelection(IEndpointConventionBuilder innerBuilder, IE
     public HashSet<string> Routes { get; } = new(routes.Select(FormatRoute), StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Gets the metadata that the conventions of all <c>ForRoute</c> calls have added to the endpoint.</summary>
-    public static IEnumerable<object> GetAddedMetadata(Endpoint endpoint) => endpoint.Metadata.GetOrderedMetadata<AppliedConvention>().SelectMany(static applied => applied.Added);
+    public static IEnumerable<object> GetAddedMetadata(Endpoint endpoint) =>
+        endpoint.Metadata.GetOrderedMetadata<AppliedConvention>().SelectMany(static applied => applied.Added);
 
     /// <summary>Determines whether a convention of any <c>ForRoute</c> call was applied to the endpoint.</summary>
     public static bool IsSelected(Endpoint endpoint) => endpoint.Metadata.GetMetadata<AppliedConvention>() is not null;

@@ -45,7 +45,8 @@ internal sealed class AnswerStoreCheck(
                 logger.PreviousStoreRemoved();
 
             var token = new FencingToken((time ?? TimeProvider.System).GetUtcNow().ToUnixTimeMilliseconds());
-            await redis.BeginAsync(marker, token, MarkerVersion, usesExternalStore ? IdempotencyPolicy.MaxKeepFor : TimeSpan.FromSeconds(1)).ConfigureAwait(false);
+            var keepFor = usesExternalStore ? IdempotencyPolicy.MaxKeepFor : TimeSpan.FromSeconds(1);
+            await redis.BeginAsync(marker, token, MarkerVersion, keepFor).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

@@ -15,7 +15,10 @@ internal sealed class CallerResolver(IOptions<IdempotencyOptions> options)
     public string Resolve(HttpContext context)
     {
         if (_customResolver is not null)
-            return _customResolver(context) ?? throw new InvalidOperationException($"{nameof(IdempotencyOptions)}.{nameof(IdempotencyOptions.Caller)} returned null.");
+        {
+            return _customResolver(context)
+                ?? throw new InvalidOperationException($"{nameof(IdempotencyOptions)}.{nameof(IdempotencyOptions.Caller)} returned null.");
+        }
 
         var user = context.User;
         if (!user.Identities.Any(static identity => identity.IsAuthenticated))

@@ -38,7 +38,8 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
     /// </summary>
     public static bool WasRejectedBeforeHandler(HttpContext context, Endpoint endpoint, StoredResponse response) => !IsReported(endpoint) && response switch
     {
-        { Status: StatusCodes.Status400BadRequest } => HasInvalidAntiforgeryToken(context) || (response.Body is { IsEmpty: true } && IsRequiredHeaderMissing(context.Request, endpoint)),
+        { Status: StatusCodes.Status400BadRequest } =>
+            HasInvalidAntiforgeryToken(context) || (response.Body is { IsEmpty: true } && IsRequiredHeaderMissing(context.Request, endpoint)),
         { Status: StatusCodes.Status415UnsupportedMediaType, Body.IsEmpty: true } =>
             context.Request.ContentType is null && endpoint.Metadata.GetMetadata<IAcceptsMetadata>() is not null,
         _ => false,

@@ -212,7 +212,11 @@ internal sealed class IdempotencyMiddleware(
         var key = endpoint.Key is null
             ? KeyHeader.Find(context.Request)
             : await endpoint.Key.ReadAsync(context, endpoint.Policy.MaxRequestBytes).ConfigureAwait(false);
-        return key is null ? null : await IdempotentRequest.ReadAsync(context, endpoint, callerResolver.Resolve(context), key, antiforgery.Value).ConfigureAwait(false);
+        if (key is null)
+            return null;
+
+        var caller = callerResolver.Resolve(context);
+        return await IdempotentRequest.ReadAsync(context, endpoint, caller, key, antiforgery.Value).ConfigureAwait(false);
     }
 
     private Task RejectAsync(HttpContext context, IdempotentEndpoint endpoint, RequestError unusable, LockRejectionReason reason)

@@ -156,7 +156,8 @@ public sealed record IdempotencyPolicy
     internal LockPolicy Lock { get; private init; } = new();
 
     // After a double-click, the browser never receives the first response, so the replay must include the sign-in cookie.
-    internal IReadOnlyCollection<string> GetExcludedHeaders(bool isScopedToBrowser) => isScopedToBrowser && ExcludedHeaders == DefaultExcludedHeaders ? [] : ExcludedHeaders;
+    internal IReadOnlyCollection<string> GetExcludedHeaders(bool isScopedToBrowser) =>
+        isScopedToBrowser && ExcludedHeaders == DefaultExcludedHeaders ? [] : ExcludedHeaders;
 
     internal bool ShouldStore(int status) =>
         status < StatusCodes.Status500InternalServerError

@@ -100,14 +100,15 @@ internal sealed class IdempotentEndpoints
             var name = FindInlinePolicy(endpoint.Metadata, idempotent) is not null ? "own" : idempotent.Policy ?? "default";
             var policy = GetPolicy(endpoint.Metadata, idempotent, _options.Value);
             if (policy is { AtMostOnce: true, WhenUnavailable: WhenUnavailable.Proceed })
-                throw CreateError("Its policy has AtMostOnce, but WhenUnavailable.Proceed would run a request again. Remove one of them.", innerException: null);
+            {
+                const string contradiction = "Its policy has AtMostOnce, but WhenUnavailable.Proceed would run a request again. Remove one of them.";
+                throw CreateError(contradiction, innerException: null);
+            }
 
             var identity = new Lazy<EndpointIdentity>(() => Identify(endpoint), LazyThreadSafetyMode.PublicationOnly);
             return new IdempotentEndpoint(endpoint, policy, new RequestTags(EndpointLocks.GetRawRoute(endpoint), name), identity)
             {
-                Key = policy.Key is { } key
-                    ? new KeyTemplate(key, new EndpointBindings(endpoint, _services), policy.RequireKey) { IgnoresUnreadableForms = RecommendedSetUp.IsRegistered(_services) }
-                    : null,
+                Key = policy.Key is { } key ? CreateKeyTemplate(key, policy.RequireKey) : null,
                 HeaderNeverSent = idempotent.ExplicitRequireKey is null && RecommendedSetUp.IsRegistered(_services) ? new() : null,
             };
         }
@@ -115,6 +116,11 @@ internal sealed class IdempotentEndpoints
         {
             throw CreateError(error.Message, error);
         }
+
+        KeyTemplate CreateKeyTemplate(string template, bool isRequired) => new(template, new EndpointBindings(endpoint, _services), isRequired)
+        {
+            IgnoresUnreadableForms = RecommendedSetUp.IsRegistered(_services),
+        };
 
         InvalidOperationException CreateError(string reason, Exception? innerException) =>
             new($"The endpoint '{endpoint.DisplayName}' cannot be [Idempotent]. {reason}", innerException);

@@ -10,8 +10,9 @@ namespace RedisLocking.AspNetCore.Rejections;
 internal sealed record RequestError(int StatusCode, string Message, LockPlaceholder? Placeholder = null)
 {
     /// <summary>Gets the message for a browser user, which contains the field name instead of the placeholder.</summary>
-    public string BrowserMessage =>
-        Placeholder is { Text: var text, Path: var path } ? Message.Replace(text, $"'{path[(path.LastIndexOf('.') + 1)..]}'", StringComparison.Ordinal) : Message;
+    public string BrowserMessage => Placeholder is { Text: var text, Path: var path }
+        ? Message.Replace(text, $"'{path[(path.LastIndexOf('.') + 1)..]}'", StringComparison.Ordinal)
+        : Message;
 
     /// <summary>Creates the error for an exception, or returns null if the request didn't cause the exception.</summary>
     public static RequestError? FromException(Exception failure) => failure switch

@@ -33,7 +33,9 @@ internal sealed class DeferredResponseWriter(DeferredResponse response, PipeWrit
         if (response.RecordWriteAndCheckEnd(source.Length))
             return WriteEndAsync(source, cancellationToken);
 
-        return response.MightBeComplete() ? DeferFirstFlushAsync(source, cancellationToken) : response.StartStreaming(inner).WriteAsync(source, cancellationToken);
+        return response.MightBeComplete()
+            ? DeferFirstFlushAsync(source, cancellationToken)
+            : response.StartStreaming(inner).WriteAsync(source, cancellationToken);
     }
 
     public override void CancelPendingFlush() => inner.CancelPendingFlush();

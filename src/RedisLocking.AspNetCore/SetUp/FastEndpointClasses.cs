@@ -28,7 +28,9 @@ internal static class FastEndpointClasses
     /// <summary>Returns an error message if the endpoint's lock overrides a different lock on its request class, otherwise null.</summary>
     public static string? FindOverriddenLock(Endpoint endpoint)
     {
-        if (FastEndpoint.Find(endpoint) is not { RequestClassLock: { } requestLock } fastEndpoint || EffectiveLock.Find(endpoint.Metadata) is not { } endpointLock)
+        if (FastEndpoint.Find(endpoint) is not { RequestClassLock: { } requestLock } fastEndpoint)
+            return null;
+        if (EffectiveLock.Find(endpoint.Metadata) is not { } endpointLock)
             return null;
         if (endpointLock.Templates.SequenceEqual(requestLock.Templates, StringComparer.Ordinal))
             return null;

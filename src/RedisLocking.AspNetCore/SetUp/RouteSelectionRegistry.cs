@@ -60,16 +60,23 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
 
     private static IEnumerable<string> FindErrors(RouteSelection chosen, List<RouteEndpoint> builderEndpoints)
     {
-        var known = builderEndpoints.Select(static endpoint => RouteSelection.FormatRoute(endpoint.RoutePattern)).Distinct(StringComparer.OrdinalIgnoreCase).ToList();
+        var known = builderEndpoints
+            .Select(static endpoint => RouteSelection.FormatRoute(endpoint.RoutePattern))
+            .Distinct(StringComparer.OrdinalIgnoreCase)
+            .ToList();
         foreach (var route in chosen.Routes.Except(known, StringComparer.OrdinalIgnoreCase))
         {
-            var likely = known.OrderByDescending(item => item.EndsWith(route[route.LastIndexOf('/')..], StringComparison.OrdinalIgnoreCase)).Take(MaxListedRoutes);
+            var likely = known
+                .OrderByDescending(item => item.EndsWith(route[route.LastIndexOf('/')..], StringComparison.OrdinalIgnoreCase))
+                .Take(MaxListedRoutes);
             yield return $"ForRoute(\"{route}\") matches no endpoint. Specify the full route, including the group prefix. "
                 + $"Its builder has: {string.Join(", ", likely.DefaultIfEmpty("no endpoint"))}.";
         }
 
         var handlers = builderEndpoints.Where(chosen.Matches).Select(FindPageOrAction).OfType<object>().ToHashSet();
-        var unselected = builderEndpoints.Where(endpoint => FindPageOrAction(endpoint) is { } handler && handlers.Contains(handler) && !GetSelections(endpoint).Any());
+        var unselected = builderEndpoints
+            .Where(endpoint => FindPageOrAction(endpoint) is { } handler && handlers.Contains(handler))
+            .Where(endpoint => !GetSelections(endpoint).Any());
         foreach (var other in unselected)
         {
             var route = RouteSelection.FormatRoute(other.RoutePattern);

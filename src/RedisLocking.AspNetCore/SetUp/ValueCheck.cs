@@ -49,8 +49,11 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
 
     private static string GetRoute(Template template) => RouteSelection.FormatRoute(((RouteEndpoint)template.Endpoint).RoutePattern);
 
-    private static string Describe(IEnumerable<(Endpoint Endpoint, bool IsKey, RequestValue Value)> values) =>
-        string.Join(", ", values.Select(static item => $"{item.Value.Placeholder} of {EndpointNames.GetRoute(item.Endpoint)}").Distinct(StringComparer.Ordinal));
+    private static string Describe(IEnumerable<(Endpoint Endpoint, bool IsKey, RequestValue Value)> values)
+    {
+        var descriptions = values.Select(static item => $"{item.Value.Placeholder} of {EndpointNames.GetRoute(item.Endpoint)}");
+        return string.Join(", ", descriptions.Distinct(StringComparer.Ordinal));
+    }
 
     // An action without an HTTP method attribute serves all methods. A key is often a hidden field that no model has, so any parameter suffices.
     private static bool AcceptsBody(Template template) => template.Endpoint.Metadata switch

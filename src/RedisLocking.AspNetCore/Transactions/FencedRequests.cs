@@ -124,7 +124,9 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
     private static void ThrowIfCutOff(HttpContext context, StoredResponse response)
     {
         var isRequestAborted = context.RequestAborted.IsCancellationRequested;
-        if (HttpMethods.IsHead(context.Request.Method) || !TruncationDetector.IsTruncated(response, context.Response.ContentLength, isRequestAborted, isRequestAborted))
+        if (HttpMethods.IsHead(context.Request.Method))
+            return;
+        if (!TruncationDetector.IsTruncated(response, context.Response.ContentLength, isRequestAborted, isRequestAborted))
             return;
 
         context.RequestAborted.ThrowIfCancellationRequested();

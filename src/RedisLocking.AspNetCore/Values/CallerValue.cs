@@ -12,16 +12,17 @@ internal static class CallerValue
 {
 #pragma warning disable CS8524 // Without a default arm, the compiler reports a new source that is missing here.
     /// <exception cref="FormatException">The placeholder refers to a function that isn't registered.</exception>
-    public static Func<HttpContext, string?> CreateReader(LockPlaceholder placeholder, LockingOptions options) => PlaceholderSources.Find(placeholder.Source) switch
-    {
-        PlaceholderSource.Claim => context => ReadClaim(context.User, placeholder),
-        PlaceholderSource.Cookie => context => context.Request.Cookies[placeholder.Path],
-        PlaceholderSource.Value => options.Values.GetValueOrDefault(placeholder.Path) ?? throw new FormatException(
-            $"The placeholder {placeholder} has no function. "
-            + $"Call builder.Services.Configure<LockingOptions>(options => options.AddValue(\"{placeholder.Path}\", context => …))."),
-        PlaceholderSource.Route or PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form or PlaceholderSource.Body or null =>
-            throw new UnreachableException($"The placeholder {placeholder} does not refer to a value of the caller."),
-    };
+    public static Func<HttpContext, string?> CreateReader(LockPlaceholder placeholder, LockingOptions options) =>
+        PlaceholderSources.Find(placeholder.Source) switch
+        {
+            PlaceholderSource.Claim => context => ReadClaim(context.User, placeholder),
+            PlaceholderSource.Cookie => context => context.Request.Cookies[placeholder.Path],
+            PlaceholderSource.Value => options.Values.GetValueOrDefault(placeholder.Path) ?? throw new FormatException(
+                $"The placeholder {placeholder} has no function. "
+                + $"Call builder.Services.Configure<LockingOptions>(options => options.AddValue(\"{placeholder.Path}\", context => …))."),
+            PlaceholderSource.Route or PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form or PlaceholderSource.Body or null =>
+                throw new UnreachableException($"The placeholder {placeholder} does not refer to a value of the caller."),
+        };
 #pragma warning restore CS8524
 
     private static string? ReadClaim(ClaimsPrincipal user, LockPlaceholder placeholder)
@@ -35,5 +36,6 @@ internal static class CallerValue
     }
 
     // Equal claims are treated as one, because a JWT can contain the same value under both claim types.
-    private static string[] GetClaimValues(ClaimsPrincipal user, string type) => [.. user.FindAll(type).Select(claim => claim.Value).Distinct(StringComparer.Ordinal)];
+    private static string[] GetClaimValues(ClaimsPrincipal user, string type) =>
+        [.. user.FindAll(type).Select(claim => claim.Value).Distinct(StringComparer.Ordinal)];
 }

@@ -127,7 +127,8 @@ internal sealed class LockNameReader
         if (values.FirstReadFailure is null || Rules.NeverRejects)
             return null;
 
-        var failure = values.ByTemplate.SelectMany(static templateValues => templateValues).FirstOrDefault(static value => value.ReadFailure is not null).ReadFailure;
+        var allValues = values.ByTemplate.SelectMany(static templateValues => templateValues);
+        var failure = allValues.FirstOrDefault(static value => value.ReadFailure is not null).ReadFailure;
         var isAcceptedLargeBody = Rules.AcceptsAny && failure is InvalidRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge };
         return isAcceptedLargeBody ? null : failure;
     }

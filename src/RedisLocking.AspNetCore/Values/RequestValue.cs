@@ -101,7 +101,8 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
         values.Count <= 1 ? values.ToString() : throw new LockTemplateValueException(placeholder, "occurs more than once");
 
     /// <summary>A route, query, header, or form value. If model binding prefers a value from another location, both values are locked.</summary>
-    private sealed class FromKeys(LockPlaceholder placeholder, ValueLocation[] placeholderLocations, HandlerValue bound, bool isMvc) : RequestValue(placeholder, bound)
+    private sealed class FromKeys(LockPlaceholder placeholder, ValueLocation[] placeholderLocations, HandlerValue bound, bool isMvc)
+        : RequestValue(placeholder, bound)
     {
         private readonly ValueLocation[] _binderLocations = bound.Locations;
 

@@ -26,14 +26,15 @@ internal sealed class Cleanup(DoctorClient client, Sandbox sandbox)
             var incompleteReason = await ScanAsync();
             if (_remaining.Count > 0)
             {
-                return Verdict.Warning(
-                    $"The server did not allow deleting {Sentence.Count(_remaining.Count, "key", "keys")} of this run, such as {_remaining.Min}.", ManualCleanupAdvice);
+                var keyCount = Sentence.Count(_remaining.Count, "key", "keys");
+                return Verdict.Warning($"The server did not allow deleting {keyCount} of this run, such as {_remaining.Min}.", ManualCleanupAdvice);
             }
 
             if (incompleteReason is null)
                 return Verdict.Ok("No key of this run is left.");
             return Verdict.Unknown(
-                $"The known keys of this run are deleted, but {incompleteReason}. Some records of the versioned store might remain, and expire within 10 minutes.",
+                $"The known keys of this run are deleted, but {incompleteReason}. "
+                + "Some records of the versioned store might remain, and expire within 10 minutes.",
                 $"To verify this, search for {sandbox.LockArea.Pattern} and {sandbox.StoreArea.Pattern} with redis-cli --scan --pattern.");
         }
         catch (StoreFailure failure)

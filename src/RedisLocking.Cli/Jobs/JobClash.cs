@@ -27,5 +27,6 @@ internal sealed record JobClash(string Message, bool IsOtherJob)
             isOtherApplication && isOtherSchedule);
     }
 
-    private static string Describe(JobScheduler scheduler) => JobSchedulers.GetDisplayName(scheduler) + (scheduler.Schedule is { } schedule ? $" at {schedule}" : "");
+    private static string Describe(JobScheduler scheduler) =>
+        JobSchedulers.GetDisplayName(scheduler) + (scheduler.Schedule is { } schedule ? $" at {schedule}" : "");
 }

@@ -109,7 +109,8 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         JobStart start = default;
         try
         {
-            start = await RetryAsync(() => backend.Jobs.BeginAsync(lease, Due, job.MaxAttempts, job.Scheduler), request.Times.TerminateAt).ConfigureAwait(false);
+            start = await RetryAsync(() => backend.Jobs.BeginAsync(lease, Due, job.MaxAttempts, job.Scheduler), request.Times.TerminateAt)
+                .ConfigureAwait(false);
             return start;
         }
         finally

@@ -208,5 +208,6 @@ internal sealed class ServiceAcquisition(
         return true;
     }
 
-    private AcquireResult.Inconclusive CreateLostResult() => new(CommandException.Lost($"{request.LeaseDescription} was lost immediately after it was acquired."));
+    private AcquireResult.Inconclusive CreateLostResult() =>
+        new(CommandException.Lost($"{request.LeaseDescription} was lost immediately after it was acquired."));
 }

@@ -121,8 +121,10 @@ internal sealed class ServiceClient : IDisposable
             ExitCodes.AccessDenied,
             "unauthorized",
             $"the lock service at {Address} requires a valid API key (--api-key, REDISLOCK_API_KEY): {problem.Text}"),
-        (HttpStatusCode.Forbidden, _) =>
-            new CommandException(ExitCodes.AccessDenied, "forbidden", $"the API key does not allow this operation at the lock service at {Address}: {problem.Text}"),
+        (HttpStatusCode.Forbidden, _) => new CommandException(
+            ExitCodes.AccessDenied,
+            "forbidden",
+            $"the API key does not allow this operation at the lock service at {Address}: {problem.Text}"),
         (HttpStatusCode.UnprocessableEntity, { Code: "other-kind" }) => new LockUnavailableException(name, problem.Text) { IsOtherKind = true },
         (HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnprocessableEntity, _) =>
             CommandException.Usage($"the lock service at {Address} rejected the request: {problem.Text}"),

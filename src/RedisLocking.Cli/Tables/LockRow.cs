@@ -34,7 +34,8 @@ internal sealed record LockRow(string Lock, string Type, string Holder, string E
     /// <summary>
     /// Formats a holder for a terminal, with a note if it has released the lock. Piped output omits the note, because programs compare that column.
     /// </summary>
-    public static string FormatHolderForTerminal(HolderView holder) => holder.Released ? $"{FormatHolder(holder)}: released, in its minimum hold" : FormatHolder(holder);
+    public static string FormatHolderForTerminal(HolderView holder) =>
+        holder.Released ? $"{FormatHolder(holder)}: released, in its minimum hold" : FormatHolder(holder);
 
     public static string FormatHolder(string? owner, string? machine, int? processId)
     {

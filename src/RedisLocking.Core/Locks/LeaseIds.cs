@@ -13,6 +13,7 @@ internal sealed class LeaseIds
 {
     private const int MaxMachineNameLength = 64;
     private const int RandomLength = 11;
+    private const string RandomAlphabet = "abcdefghijkmnpqrstuvwxyz23456789";
 
     // Indicates to the scripts that this process sends alerts (Waiting/alert.lua). The first two releases never use this letter in the
     // random part.
@@ -24,7 +25,7 @@ internal sealed class LeaseIds
     private long _sequence;
 
     public LeaseIds(TimeProvider time)
-        : this(time, GetSafeMachineName(), Environment.ProcessId, SendsAlerts + RandomNumberGenerator.GetString("abcdefghijkmnpqrstuvwxyz23456789", RandomLength))
+        : this(time, GetSafeMachineName(), Environment.ProcessId, SendsAlerts + RandomNumberGenerator.GetString(RandomAlphabet, RandomLength))
     {
     }
 

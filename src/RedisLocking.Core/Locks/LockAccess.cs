@@ -36,6 +36,8 @@ internal readonly record struct LockAccess(LockMode Mode, int Permits, TimeSpan?
             return "it needs the write lock. Acquire the write lock in the outer request.";
         if (!Excludes(requested))
             return "it requests a different lock type. Use a different name for each lock type.";
-        return requested.MinHold > (MinHold ?? TimeSpan.Zero) ? $"it needs a MinHold of {requested.MinHold}. Set at least that MinHold on the outer request." : null;
+        if (requested.MinHold > (MinHold ?? TimeSpan.Zero))
+            return $"it needs a MinHold of {requested.MinHold}. Set at least that MinHold on the outer request.";
+        return null;
     }
 }

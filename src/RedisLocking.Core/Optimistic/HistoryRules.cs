@@ -5,7 +5,8 @@ namespace RedisLocking.Core.Optimistic;
 /// <summary>Defines the rules for the history that all stores share.</summary>
 internal static class HistoryRules
 {
-    public static InvalidOperationException CreateNotEnabledException() => new("History is not enabled for the store. Enable it with store.History.EnableAsync.");
+    public static InvalidOperationException CreateNotEnabledException() =>
+        new("History is not enabled for the store. Enable it with store.History.EnableAsync.");
 
     /// <summary>Converts an age to microseconds, which is the unit of revisions.</summary>
     public static long? ToMicroseconds(TimeSpan? age) => age?.Ticks / TimeSpan.TicksPerMicrosecond;

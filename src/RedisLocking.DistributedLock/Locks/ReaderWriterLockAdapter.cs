@@ -112,6 +112,7 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
             $"Cannot acquire an upgradeable read lock on '{_readers.Name}' because {_locks.GetType().Name} does not support upgrades.");
     }
 
-    private async ValueTask<IDistributedLockUpgradeableHandle> ThrowIfNotAcquiredAsync(ValueTask<IDistributedLockUpgradeableHandle?> acquire, TimeSpan timeout) =>
+    private async ValueTask<IDistributedLockUpgradeableHandle> ThrowIfNotAcquiredAsync(
+        ValueTask<IDistributedLockUpgradeableHandle?> acquire, TimeSpan timeout) =>
         await acquire.ConfigureAwait(false) ?? throw Acquisition.CreateWaitException(_readers.Name, timeout);
 }

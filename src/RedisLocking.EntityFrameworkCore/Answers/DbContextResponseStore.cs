@@ -66,16 +66,17 @@ internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scop
         }
     }
 
-    private static Task OpenAsync(DbContext context, LockName name, CancellationToken cancellationToken) => new NoRetryExecutionStrategy(context).ExecuteAsync(async () =>
-    {
-        try
+    private static Task OpenAsync(DbContext context, LockName name, CancellationToken cancellationToken) =>
+        new NoRetryExecutionStrategy(context).ExecuteAsync(async () =>
         {
-            ContextState.GetOrCreate(context).Fence?.Opens.IsExpected = true; // The response store doesn't record a fencing token.
-            await context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (Outages.Find(failure) is { } outage)
-        {
-            throw new LockUnavailableException(name, $"The response for '{name}' could not be read or stored: {outage.Message}", outage);
-        }
-    });
+            try
+            {
+                ContextState.GetOrCreate(context).Fence?.Opens.IsExpected = true; // The response store doesn't record a fencing token.
+                await context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (Outages.Find(failure) is { } outage)
+            {
+                throw new LockUnavailableException(name, $"The response for '{name}' could not be read or stored: {outage.Message}", outage);
+            }
+        });
 }

@@ -63,13 +63,18 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     public IDbContextTransaction? UseTransaction(DbTransaction? transaction, Guid transactionId) =>
         OnJoinedAsync(connection.UseTransaction(transaction, transactionId), CancellationToken.None).GetAwaiter().GetResult();
 
-    public async Task<IDbContextTransaction?> UseTransactionAsync(DbTransaction? transaction, CancellationToken cancellationToken = default) =>
-        await OnJoinedAsync(await connection.UseTransactionAsync(transaction, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+    public async Task<IDbContextTransaction?> UseTransactionAsync(DbTransaction? transaction, CancellationToken cancellationToken = default)
+    {
+        var joined = await connection.UseTransactionAsync(transaction, cancellationToken).ConfigureAwait(false);
+        return await OnJoinedAsync(joined, cancellationToken).ConfigureAwait(false);
+    }
 
     public async Task<IDbContextTransaction?> UseTransactionAsync(
-        DbTransaction? transaction, Guid transactionId, CancellationToken cancellationToken = default) =>
-        await OnJoinedAsync(await connection.UseTransactionAsync(transaction, transactionId, cancellationToken).ConfigureAwait(false), cancellationToken)
-            .ConfigureAwait(false);
+        DbTransaction? transaction, Guid transactionId, CancellationToken cancellationToken = default)
+    {
+        var joined = await connection.UseTransactionAsync(transaction, transactionId, cancellationToken).ConfigureAwait(false);
+        return await OnJoinedAsync(joined, cancellationToken).ConfigureAwait(false);
+    }
 
     public void EnlistTransaction(Transaction? transaction) => Enlistment.EnlistTransaction(transaction);
 

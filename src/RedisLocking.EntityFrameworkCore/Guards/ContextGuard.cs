@@ -82,7 +82,9 @@ internal static class ContextGuard
             await database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            FencedTransaction transaction = watch.Local is null ? ScopeTransaction.Join(watch.Connection, lease.Name) : SqlFence.RequireOpen(watch.Local, lease.Name);
+            FencedTransaction transaction = watch.Local is null
+                ? ScopeTransaction.Join(watch.Connection, lease.Name)
+                : SqlFence.RequireOpen(watch.Local, lease.Name);
             transaction.CommandTimeout = database.GetCommandTimeout();
             var limit = await watch.Tables.Fence.GuardCoreAsync(transaction, lease, idleLimit, cancellationToken).ConfigureAwait(false);
             if (staysOnConnection && idleLimit is not null)

@@ -19,7 +19,8 @@ internal static class FencedHandlers
     public static bool Covers(DbContext context) => Find(watch => watch.IsInDatabaseOf(context)) is not null;
 
     /// <summary>Returns the fenced transaction of another context in the same database, or null.</summary>
-    public static TransactionWatch? FindInOtherContext(DbContext context) => Find(watch => !ReferenceEquals(watch.Context, context) && watch.IsInDatabaseOf(context));
+    public static TransactionWatch? FindInOtherContext(DbContext context) =>
+        Find(watch => !ReferenceEquals(watch.Context, context) && watch.IsInDatabaseOf(context));
 
     /// <summary>Rejects a write outside of the handler's transaction. The fence wouldn't cover it, and it could deadlock with that transaction.</summary>
     public static void ThrowIfOutsideFencedTransaction(DbContext? context, DbTransaction? transaction)

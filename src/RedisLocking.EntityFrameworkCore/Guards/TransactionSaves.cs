@@ -26,7 +26,8 @@ internal sealed class TransactionSaves(DbContext context)
     /// <summary>Gets the entities whose changes the application has abandoned, because a save failed or a savepoint was rolled back.</summary>
     public HashSet<object> Abandoned { get; } = new(ReferenceEqualityComparer.Instance);
 
-    public void OnSavepointCreated(string name) => _savepoints[name] = new Savepoint(Saved.Copy(), TrackedEntities.ToEntitySet(TrackedEntities.GetUnsaved(context)));
+    public void OnSavepointCreated(string name) =>
+        _savepoints[name] = new Savepoint(Saved.Copy(), TrackedEntities.ToEntitySet(TrackedEntities.GetUnsaved(context)));
 
     public void AbandonChanges()
     {

@@ -41,7 +41,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
     /// <summary>
     /// Returns the most recent successor of a lease, whose token is checked instead of the lease's own. Returns the lease itself if it has no successor.
     /// </summary>
-    public HeldLock GetLatestSuccessor(HeldLock held) => held.HasSuccessor && GetClaim(held).Successor is { } successor ? GetLatestSuccessor(HeldLock.From(successor)) : held;
+    public HeldLock GetLatestSuccessor(HeldLock held) =>
+        held.HasSuccessor && GetClaim(held).Successor is { } successor ? GetLatestSuccessor(HeldLock.From(successor)) : held;
 
     /// <summary>
     /// Whether another transaction of the lease has written the row. That transaction blocks the next holder. A check of the row on

@@ -79,7 +79,11 @@ internal sealed class GuardedTransaction(object identity)
     {
         var transaction = new GuardedTransaction(identity);
         if (identity is Transaction scope)
-            scope.TransactionCompleted += (_, ended) => transaction.HasCommitted = ScopeTransaction.GetStatus(ended.Transaction!) == TransactionStatus.Committed;
+        {
+            scope.TransactionCompleted += (_, ended) =>
+                transaction.HasCommitted = ScopeTransaction.GetStatus(ended.Transaction!) == TransactionStatus.Committed;
+        }
+
         return transaction;
     }
 

@@ -92,9 +92,14 @@ internal static class TransactionRunner
         try
         {
             if (only is { Count: 0 })
+            {
                 context.ChangeTracker.Clear();
+            }
             else
-                await new NoRetryExecutionStrategy(context).ExecuteAsync(() => TrackedEntities.ReloadAsync(history, only, CancellationToken.None)).ConfigureAwait(false);
+            {
+                var noRetry = new NoRetryExecutionStrategy(context);
+                await noRetry.ExecuteAsync(() => TrackedEntities.ReloadAsync(history, only, CancellationToken.None)).ConfigureAwait(false);
+            }
         }
         catch (Exception failure) when (failure is not ObjectDisposedException)
         {

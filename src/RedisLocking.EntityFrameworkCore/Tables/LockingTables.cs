@@ -43,7 +43,8 @@ internal sealed class LockingTables
     public SqlAnswerStore CreateResponseStore(DbConnection open) => new(open, Responses);
 
     /// <summary>Whether a statement has failed because its table is missing or has other columns.</summary>
-    public bool IsMissingTable(InvalidOperationException failure) => failure.InnerException is DbException cause && Fences.Database!.IsMissingOrInvalidTable(cause);
+    public bool IsMissingTable(InvalidOperationException failure) =>
+        failure.InnerException is DbException cause && Fences.Database!.IsMissingOrInvalidTable(cause);
 
     /// <summary>Queries the fence table. Returns an error message with its remedy, or null if the table is usable.</summary>
     public async Task<string?> FindFenceTableErrorAsync(IRelationalConnection connection, CancellationToken cancellationToken)

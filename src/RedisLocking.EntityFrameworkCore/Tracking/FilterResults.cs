@@ -49,7 +49,8 @@ internal sealed class FilterResults(IModel model)
     /// Returns whether the entity has passed filters that read other rows, and the context has since changed neither the entity nor the tables of those
     /// filters.
     /// </summary>
-    public bool ShouldStillPass(EntityEntry entry) => _results.TryGetValue(entry.Entity, out var result) && result.Passes && result.Writes == GetWriteCount(entry);
+    public bool ShouldStillPass(EntityEntry entry) =>
+        _results.TryGetValue(entry.Entity, out var result) && result.Passes && result.Writes == GetWriteCount(entry);
 
     private int GetWriteCount(EntityEntry entry) => _writes.GetValueOrDefault(entry.Metadata.GetRootType());
 

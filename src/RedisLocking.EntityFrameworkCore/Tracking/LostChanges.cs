@@ -124,7 +124,8 @@ internal sealed class LostChanges(LoadedValues values)
             Type = type;
             WasAdded = wasAdded;
             _members = [.. type.ValueMembers().Where(member => !member.IsShadowProperty()).Select(member => new MemberSnapshot(member, entity))];
-            _related = [.. GetNavigations(type).Select(navigation => (navigation, navigation.GetObjects(entity).ToHashSet(ReferenceEqualityComparer.Instance)))];
+            var navigations = GetNavigations(type);
+            _related = [.. navigations.Select(navigation => (navigation, navigation.GetObjects(entity).ToHashSet(ReferenceEqualityComparer.Instance)))];
         }
 
         public object Entity { get; }

@@ -71,7 +71,9 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
             return isFirst ? new(owned, owned, row => row is not null) : null;
         }
 
-        var overwritten = GetUnsavedProperties(owned).Where(property => !property.Metadata.IsKey() && (owned.State == EntityState.Deleted || IsChanged(property))).ToList();
+        var overwritten = GetUnsavedProperties(owned)
+            .Where(property => !property.Metadata.IsKey() && (owned.State == EntityState.Deleted || IsChanged(property)))
+            .ToList();
         return overwritten.Count > 0 ? new(owned, owned, row => row is null || Differ(overwritten, row)) : null;
     }
 

@@ -22,7 +22,8 @@ internal static class TrackedEntities
     public static string Describe(IEnumerable<EntityEntry> unsaved) =>
         string.Join(", ", unsaved.Select(entry => $"{entry.Metadata.ShortName()} is {entry.State}").Distinct(StringComparer.Ordinal));
 
-    public static HashSet<object> ToEntitySet(IEnumerable<EntityEntry> entries) => new(entries.Select(entry => entry.Entity), ReferenceEqualityComparer.Instance);
+    public static HashSet<object> ToEntitySet(IEnumerable<EntityEntry> entries) =>
+        new(entries.Select(entry => entry.Entity), ReferenceEqualityComparer.Instance);
 
     /// <summary>
     /// Reloads every tracked entity, including its owned objects and loaded navigations. Unsaved changes are discarded, and added or removed entities are

@@ -34,7 +34,8 @@ internal static class OldRows
         var isOld = $"{timeColumn} <= {database.Later}";
 
         // The delete checks the age again, because a transaction might have used the row since it was selected.
-        return (Find(isOld), Find($"{key} > @last AND {isOld}"), database.WithAutocommit(database.DeleteUnlocked(key, $"{key} BETWEEN @first AND @last AND {isOld}")));
+        var isOldInBatch = $"{key} BETWEEN @first AND @last AND {isOld}";
+        return (Find(isOld), Find($"{key} > @last AND {isOld}"), database.WithAutocommit(database.DeleteUnlocked(key, isOldInBatch)));
 
         string Find(string condition) => database.WithAutocommit($"SELECT min({key}), max({key}) FROM ({database.SelectBatch(key, condition)}) AS batch");
     }

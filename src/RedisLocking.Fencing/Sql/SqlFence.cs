@@ -143,7 +143,11 @@ public sealed class SqlFence
     {
         ArgumentNullException.ThrowIfNull(name);
         var open = RequireOpen(transaction, name);
-        return open.RunOrDoomAsync(_table, idleLimit: null, () => FindRejectedAsync(open, [new(name, token, RaisedLeaseId)], cancellationToken), cancellationToken);
+        return open.RunOrDoomAsync(
+            _table,
+            idleLimit: null,
+            () => FindRejectedAsync(open, [new(name, token, RaisedLeaseId)], cancellationToken),
+            cancellationToken);
     }
 
     /// <summary>

@@ -58,8 +58,9 @@ public static class CronJobServiceCollectionExtensions
         var job = new CronJob(AddPrefix(schedulerOptions.NamePrefix, name), schedule, scheduler, options, work);
         var distributedJob = new ProviderDependent<IDistributedJob>(services, options.ProviderKey, job.Name, () => services.GetLocks(options.ProviderKey)
             .Job(job.Name, new JobOptions { MaxAttempts = options.MaxAttempts, Wait = options.Wait, Lease = options.Lease, Scheduler = scheduler }));
-        return new CronJobHost(
-            job, distributedJob, services.GetRequiredService<JobMetrics>(), services.GetService<IHostApplicationLifetime>(), services.GetTime(), services.GetLogger());
+        var metrics = services.GetRequiredService<JobMetrics>();
+        var lifetime = services.GetService<IHostApplicationLifetime>();
+        return new CronJobHost(job, distributedJob, metrics, lifetime, services.GetTime(), services.GetLogger());
     }
 
     // A missing configuration value can be bound as an empty string.

@@ -13,7 +13,12 @@ namespace RedisLocking.Jobs;
 /// All instances try to run each occurrence. One of them acquires the mutex, and the others wait for it, ready to take over.
 /// </summary>
 internal sealed class CronJobHost(
-    CronJob job, ProviderDependent<IDistributedJob> distributedJob, JobMetrics metrics, IHostApplicationLifetime? application, TimeProvider time, ILogger logger)
+    CronJob job,
+    ProviderDependent<IDistributedJob> distributedJob,
+    JobMetrics metrics,
+    IHostApplicationLifetime? application,
+    TimeProvider time,
+    ILogger logger)
     : ApplicationService(application, job.Options.WaitsForApplicationStart, time)
 {
     /// <summary>The maximum sleep. A longer one could wake up late if the store's clock is adjusted or the machine is suspended.</summary>

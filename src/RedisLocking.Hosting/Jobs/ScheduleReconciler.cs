@@ -170,5 +170,6 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     private DateTimeOffset? FindUnknownRun(JobStatus status) =>
         status is { StartedBy: null, LastStarted: { } started } && !(started <= status.ScheduledSince) && !schedule.Contains(started) ? started : null;
 
-    private Reconciliation CreateResult(JobStatus status, DateTimeOffset since) => new(since, MustRecord: status.Scheduler != scheduler || status.ScheduledSince != since);
+    private Reconciliation CreateResult(JobStatus status, DateTimeOffset since) =>
+        new(since, MustRecord: status.Scheduler != scheduler || status.ScheduledSince != since);
 }

@@ -70,7 +70,9 @@ internal sealed class MemoryIndex
     private static int CompareBytes(string left, string right)
     {
         var commonLength = left.AsSpan().CommonPrefixLength(right);
-        return commonLength == left.Length || commonLength == right.Length ? left.Length.CompareTo(right.Length) : Order(left[commonLength]).CompareTo(Order(right[commonLength]));
+        return commonLength == left.Length || commonLength == right.Length
+            ? left.Length.CompareTo(right.Length)
+            : Order(left[commonLength]).CompareTo(Order(right[commonLength]));
 
         static int Order(char unit) => char.IsSurrogate(unit) ? unit + char.MaxValue : unit;
     }

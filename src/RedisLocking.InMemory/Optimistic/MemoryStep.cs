@@ -109,7 +109,8 @@ internal sealed class MemoryStep(
     private OperationReply Allocate(Operation operation)
     {
         var (next, range) = FindNext(operation.Key, operation.Range);
-        var after = SequenceSteps.Advance(range, next, operation.Count) ?? throw SequenceSteps.CreateExhaustedException(range, operation.Key, next, operation.Count);
+        var after = SequenceSteps.Advance(range, next, operation.Count)
+            ?? throw SequenceSteps.CreateExhaustedException(range, operation.Key, next, operation.Count);
         if (operation.Count > 0)
             _next[operation.Key] = after;
         return new OperationReply { NextNumber = next, Range = range };
@@ -143,7 +144,9 @@ internal sealed class MemoryStep(
             return new MemoryExpiration(now + (ttl.Ticks / TimeSpan.TicksPerMicrosecond), Owner: null);
         var owner = owners.GetValueOrDefault(lifetime);
         var isHeld = owner is InMemoryLease lease ? held.Contains(lease) : owner is { HasEnded: false };
-        return isHeld ? new MemoryExpiration(Time: null, owner) : throw LifetimeRules.CreateLeaseLostException(lifetime.Lease?.Name ?? lifetime.DetachedLease?.Name ?? "session");
+        return isHeld
+            ? new MemoryExpiration(Time: null, owner)
+            : throw LifetimeRules.CreateLeaseLostException(lifetime.Lease?.Name ?? lifetime.DetachedLease?.Name ?? "session");
     }
 
     // The version before the transaction is also accepted, because only this transaction can have changed the entry since then.

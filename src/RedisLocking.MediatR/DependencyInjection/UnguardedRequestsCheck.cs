@@ -23,9 +23,11 @@ internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, I
             from service in registrations
             where RegisteredRequest.IsHandler(service.ServiceType) && service.ServiceType.IsConstructedGenericType
             let request = service.ServiceType.GenericTypeArguments[0]
-            where RegisteredRequest.GetBehaviorServiceTypes(request).Any(behavior => !guarded.Contains(behavior) && !guarded.Contains(behavior.GetGenericTypeDefinition()))
+            where !RegisteredRequest.GetBehaviorServiceTypes(request).All(IsGuarded)
             select AttributeWithoutReader.OnRequest(request));
         return Task.CompletedTask;
+
+        bool IsGuarded(Type behavior) => guarded.Contains(behavior) || guarded.Contains(behavior.GetGenericTypeDefinition());
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;

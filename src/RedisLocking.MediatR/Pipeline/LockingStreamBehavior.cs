@@ -23,7 +23,10 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
     private readonly MessageTypeLocks? _locks;
 
     /// <summary>Initializes the behavior for one request type.</summary>
-    /// <inheritdoc cref="LockingBehavior{TRequest, TResponse}(ILockProvider, IEnumerable{ILockConflictFactory{TResponse}}, IOptions{LockPolicies}, ILoggerFactory)"/>
+    /// <param name="locks">The lock provider.</param>
+    /// <param name="policies">The policies that requests can refer to, or null to use the defaults.</param>
+    /// <param name="loggerFactory">The factory that creates the logger for requests that run without their lock.</param>
+    /// <exception cref="InvalidOperationException">The lock settings of the type are invalid. The message includes the type and the reason.</exception>
     public LockingStreamBehavior(ILockProvider locks, IOptions<LockPolicies>? policies = null, ILoggerFactory? loggerFactory = null)
     {
         ArgumentNullException.ThrowIfNull(locks);

@@ -139,7 +139,9 @@ internal static class RegisteredRequest
         try
         {
             var message = LockedMessage.Find(type, policies)!;
-            if (message.Fenced is not null && GetBehaviorServiceTypes(type).Any(static behavior => behavior.GetGenericTypeDefinition() == typeof(IStreamPipelineBehavior<,>)))
+            var isFencedStream = message.Fenced is not null
+                && GetBehaviorServiceTypes(type).Any(static behavior => behavior.GetGenericTypeDefinition() == typeof(IStreamPipelineBehavior<,>));
+            if (isFencedStream)
                 return CreateFencedStreamError(type);
             validateSetup(message);
             return null;

@@ -43,7 +43,11 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
     private async Task<PartReply[]?> SendAsync(CallBatch batch, string? lane, Action<CallBatch> onSlow)
     {
         RedisValue number = lane is null ? 0 : _lanes.NextNumber();
-        var sending = new ResentCall(_resender, batch.Script, cluster => batch.BuildKeys(keys, cluster, lane)) { IsLarge = batch.IsLarge, OnSent = batch.OnSent };
+        var sending = new ResentCall(_resender, batch.Script, cluster => batch.BuildKeys(keys, cluster, lane))
+        {
+            IsLarge = batch.IsLarge,
+            OnSent = batch.OnSent,
+        };
         StoreFailure? failure = null;
         while (true)
         {
@@ -75,10 +79,14 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
         foreach (var call in batch.Calls)
         {
             if (!mayHaveHappened && call.CancellationToken.IsCancellationRequested)
+            {
                 call.Cancel();
+            }
             else if (sending.IsRejected || call.Deadline - runner.Clock.Now <= ScriptRunner.MinAttemptTime)
-                call.OnFailure(
-                    new StoreUnavailableException(call.Name, failure?.Message ?? runner.LastTransientError ?? ServerErrors.TimeoutReason, mayHaveHappened, failure));
+            {
+                var reason = failure?.Message ?? runner.LastTransientError ?? ServerErrors.TimeoutReason;
+                call.OnFailure(new StoreUnavailableException(call.Name, reason, mayHaveHappened, failure));
+            }
         }
     }
 }

@@ -49,7 +49,10 @@ internal sealed class StoreCalls(ScriptRunner runner, StoreKeys keys, StoreMetri
         finally
         {
             if (metrics.MeasuresCalls && !call.Reply.IsCanceled)
-                metrics.RecordCall(call.Kind.Script.Operation, call.Reply is { IsCompletedSuccessfully: true, Result.Error: null }, runner.Clock.Now - startedAt);
+            {
+                var succeeded = call.Reply is { IsCompletedSuccessfully: true, Result.Error: null };
+                metrics.RecordCall(call.Kind.Script.Operation, succeeded, runner.Clock.Now - startedAt);
+            }
         }
     }
 

@@ -41,7 +41,9 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     public async ValueTask EnableAsync(HistoryLimits limits, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(limits);
-        var part = CreatePart("on", limits.MaxVersions ?? 0, HistoryRules.ToMicroseconds(limits.MaxAge) ?? 0, HistoryRules.ToMicroseconds(limits.MaxAgeOfDeleted) ?? 0);
+        var maxAge = HistoryRules.ToMicroseconds(limits.MaxAge) ?? 0;
+        var maxAgeOfDeleted = HistoryRules.ToMicroseconds(limits.MaxAgeOfDeleted) ?? 0;
+        var part = CreatePart("on", limits.MaxVersions ?? 0, maxAge, maxAgeOfDeleted);
         part.Add(_keys.Partition ?? "");
         await ManageAllAsync(part, cancellationToken).ConfigureAwait(false);
     }
@@ -72,7 +74,9 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         HistoryRules.ValidatePageRequest(range, after, last, limit);
         var cursor = ReadCursor.At(after);
         var scan = await ScanAsync(new ChangeQuery([(range, cursor)], limit) { Last = last }, cancellationToken).ConfigureAwait(false);
-        return scan.FindError(range, cursor) is { } error ? throw RecordMiss(error) : ChangePages.CreateForRead(scan.Changes, scan.Reached ?? after, scan.HasMore);
+        if (scan.FindError(range, cursor) is { } error)
+            throw RecordMiss(error);
+        return ChangePages.CreateForRead(scan.Changes, scan.Reached ?? after, scan.HasMore);
     }
 
     public IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, CancellationToken cancellationToken = default) =>

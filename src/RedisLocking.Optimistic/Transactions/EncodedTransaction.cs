@@ -123,7 +123,9 @@ internal sealed class EncodedTransaction
         });
         if (comparison is { Target: ComparisonTarget.Text, Operator: ComparisonOperator.Greater or ComparisonOperator.Less })
             _orderedAsText.Add(position);
-        var operand = comparison.Target == ComparisonTarget.NextNumber ? $"{comparison.Operand} {SequenceCall.FormatRange(comparison.Range)}" : comparison.Operand;
+        var operand = comparison.Target == ComparisonTarget.NextNumber
+            ? $"{comparison.Operand} {SequenceCall.FormatRange(comparison.Range)}"
+            : comparison.Operand;
         Add(TargetLetter(comparison.Target) + OperatorSymbol(comparison.Operator), position, operand);
     }
 

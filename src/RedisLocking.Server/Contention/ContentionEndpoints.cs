@@ -22,12 +22,16 @@ internal static class ContentionEndpoints
 
         // Locks with current waiters come first, even if none of these waits has completed yet.
         var (since, mostContended) = contention.GetMostContended(MaxLocks, Includes);
-        var withWaiters = waiters.Where(pair => Includes(pair.Key)).OrderByDescending(pair => pair.Value).Take(MaxLocks)
-            .Select(
-                pair =>
-                    mostContended.FirstOrDefault(entry => entry.Name == pair.Key) ?? new LockContention(pair.Key, Acquisitions: 0, Rejections: 0, P50: 0, P99: 0));
-        var locks = withWaiters.Union(mostContended).Take(MaxLocks)
-            .Select(entry => new ContendedAnswer(entry.Name, entry.Acquisitions, entry.Rejections, entry.P50, entry.P99, waiters.GetValueOrDefault(entry.Name)));
+        var withWaiters = waiters
+            .Where(pair => Includes(pair.Key))
+            .OrderByDescending(pair => pair.Value)
+            .Take(MaxLocks)
+            .Select(pair => mostContended.FirstOrDefault(entry => entry.Name == pair.Key)
+                ?? new LockContention(pair.Key, Acquisitions: 0, Rejections: 0, P50: 0, P99: 0));
+        var locks =
+            from entry in withWaiters.Union(mostContended).Take(MaxLocks)
+            let waiterCount = waiters.GetValueOrDefault(entry.Name)
+            select new ContendedAnswer(entry.Name, entry.Acquisitions, entry.Rejections, entry.P50, entry.P99, waiterCount);
         return TypedResults.Ok(new ContentionAnswer(since, [.. locks]));
     }
 }

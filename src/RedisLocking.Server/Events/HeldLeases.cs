@@ -11,8 +11,8 @@ namespace RedisLocking.Server.Events;
 /// <item>The acquisition of an exclusive lock proves that its previous leases are no longer valid, even if no message reported that.</item>
 /// <item>An ended lease is never started again, because its acquisition message can arrive after its release message.</item>
 /// <item>
-/// A poll proves nothing about a lease that became known after the poll started. A poll skips a lease that is younger than <see cref="MaxMessageDelay"/>, because
-/// the lease's message also contains the fencing token and the wait time.
+/// A poll proves nothing about a lease that became known after the poll started. A poll skips a lease that is younger than
+/// <see cref="MaxMessageDelay"/>, because the lease's message also contains the fencing token and the wait time.
 /// </item>
 /// </list>
 /// </remarks>
@@ -84,7 +84,9 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
                 .Where(info => info.HolderCount > info.Holders.Count)
                 .DistinctBy(info => info.Name)
                 .ToDictionary(info => info.Name.Value, StringComparer.Ordinal);
-            var missing = leases.All.Where(known => known.DiscoveredAt < startedAt && !heldIds.Contains(known.Id) && !truncated.ContainsKey(known.Name)).ToList();
+            var missing = leases.All
+                .Where(known => known.DiscoveredAt < startedAt && !heldIds.Contains(known.Id) && !truncated.ContainsKey(known.Name))
+                .ToList();
             foreach (var known in missing)
                 EndUnreported(known, now);
             foreach (var (info, holder) in seen)

@@ -74,7 +74,8 @@ internal static class JobEndpoints
     private static async Task<IResult> CompleteAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
         var detachedLease = FindMutex(context, locks, lease);
-        var body = await JsonRequestBody.ReadRequiredAsync(context, JobsJson.Default.OccurrenceBody, $"a JSON object with occurrence, {OccurrenceBody.ExpectedFormat}");
+        const string expectedBody = $"a JSON object with occurrence, {OccurrenceBody.ExpectedFormat}";
+        var body = await JsonRequestBody.ReadRequiredAsync(context, JobsJson.Default.OccurrenceBody, expectedBody);
         var occurrence = body.ReadOccurrence();
 
         // The job has run, so record it even if the client disconnects.

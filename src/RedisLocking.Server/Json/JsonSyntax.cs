@@ -37,7 +37,9 @@ internal static class JsonSyntax
             var line = (int)(exception.LineNumber ?? 0);
             var errorOffset = GetOffset(text, line, (int)(exception.BytePositionInLine ?? 0));
             var character = Encoding.UTF8.GetCharCount(text[GetOffset(text, line, 0)..errorOffset]) + 1;
-            var reason = reader.CurrentDepth >= MaxNesting ? $"there are more than {MaxNesting} levels" : Explain(text[errorOffset..], text[..errorOffset], isLenient);
+            var reason = reader.CurrentDepth >= MaxNesting
+                ? $"there are more than {MaxNesting} levels"
+                : Explain(text[errorOffset..], text[..errorOffset], isLenient);
             return string.Create(CultureInfo.InvariantCulture, $"not valid JSON at line {line + 1}, character {character}: {reason}");
         }
     }

@@ -25,8 +25,9 @@ internal sealed class NameNotices(ILogger<NameNotices> logger)
         var (other, isNew) = Track(name.Value);
         if (DescribeInvisibleCharacters(name.Value) is { } invisibleCharacters)
         {
-            Notices.Add(
-                context, $"The name contains {invisibleCharacters}. It refers to a different lock than the name without them, because names are compared byte by byte.");
+            var notice = $"The name contains {invisibleCharacters}. "
+                + "It refers to a different lock than the name without them, because names are compared byte by byte.";
+            Notices.Add(context, notice);
             if (isNew)
                 logger.SuspiciousName(name, invisibleCharacters);
         }

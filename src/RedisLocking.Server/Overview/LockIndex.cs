@@ -38,7 +38,9 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
         {
             case LockEventType.Granted or LockEventType.HandedOff when _locks.Count < MaxLocks:
                 _locks.AddOrUpdate(
-                    lockEvent.Name, (_, acquisition) => CreateEntry(acquisition, previous: null), (_, previous, acquisition) => CreateEntry(acquisition, previous),
+                    lockEvent.Name,
+                    (_, acquisition) => CreateEntry(acquisition, previous: null),
+                    (_, previous, acquisition) => CreateEntry(acquisition, previous),
                     lockEvent);
                 break;
 

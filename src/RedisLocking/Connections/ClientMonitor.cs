@@ -156,7 +156,9 @@ internal sealed class ClientMonitor : IAsyncDisposable
             _logger.ClientReplaced(ClientView.FormatEndPoints(candidate));
         else if (reason is not null && _logger.IsEnabled(LogLevel.Information))
             _logger.ClientRenewed(ClientView.FormatEndPoints(candidate), reason);
-        _closingPrevious = _closingPrevious.IsCompleted ? ClosePreviousAsync(previous, closing) : Task.WhenAll(_closingPrevious, ClosePreviousAsync(previous, closing));
+        _closingPrevious = _closingPrevious.IsCompleted
+            ? ClosePreviousAsync(previous, closing)
+            : Task.WhenAll(_closingPrevious, ClosePreviousAsync(previous, closing));
         return true;
     }
 

@@ -25,7 +25,8 @@ internal static class ClientView
             server is { IsConnected: true, ServerType: ServerType.Standalone, ClusterConfiguration: not null, Protocol: RedisProtocol.Resp2 });
 
     /// <summary>Formats the configured servers for use in messages.</summary>
-    public static string FormatEndPoints(IConnectionMultiplexer client) => string.Join(", ", client.GetEndPoints(configuredOnly: true).Select(EndPointText.Format));
+    public static string FormatEndPoints(IConnectionMultiplexer client) =>
+        string.Join(", ", client.GetEndPoints(configuredOnly: true).Select(EndPointText.Format));
 
     /// <summary>Returns the reason why a connected client can't run scripts, with advice, or null if its cached state shows no problem.</summary>
     public static string? Diagnose(IConnectionMultiplexer client, bool isLibraryManaged) => isLibraryManaged switch

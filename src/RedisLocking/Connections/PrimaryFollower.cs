@@ -85,8 +85,9 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         if (!await ConfirmsPrimaryAsync(candidate, FirstReplyTimeout).ConfigureAwait(false))
         {
             var detail = candidate.RejectionReason is { } rejection ? $": {rejection}" : "";
+            var address = EndPointText.Format(reply.Primary);
             throw new NoPrimaryException(
-                $"{EndPointText.Format(reply.Primary)}, which the Sentinels report as the primary of '{_sentinels.Service}', does not respond as a primary{detail}");
+                $"{address}, which the Sentinels report as the primary of '{_sentinels.Service}', does not respond as a primary{detail}");
         }
 
         _primary = _next;

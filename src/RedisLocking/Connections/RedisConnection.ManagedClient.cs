@@ -67,7 +67,8 @@ internal sealed partial class RedisConnection
     /// client receives replies without the thread pool.
     /// </summary>
     /// <param name="client">The result of <see cref="OpenAsync"/>.</param>
-    public IConnectionMultiplexer SelectClient(IConnectionMultiplexer client) => BlockedThread.Current is null ? client : Spare?.FindSubstitute(client) ?? client;
+    public IConnectionMultiplexer SelectClient(IConnectionMultiplexer client) =>
+        BlockedThread.Current is null ? client : Spare?.FindSubstitute(client) ?? client;
 
     /// <summary>Checks that a library-managed client is still connected to a primary. Calls do this automatically, but subscriptions don't.</summary>
     public void CheckRole()

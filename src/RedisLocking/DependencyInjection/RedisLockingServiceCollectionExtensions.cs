@@ -124,7 +124,8 @@ public static class RedisLockingServiceCollectionExtensions
         services.AddSingleton(provider => new ProviderCreation(key, MayBlockOrFail(provider, name, hasFactory: connection is not null, connectionName)));
         if (key is null)
         {
-            services.AddSingleton<ILockProvider>(provider => StartupConnector.Track(provider, CreateMonitoredProvider(provider, key, name, connection, connectionName)));
+            services.AddSingleton<ILockProvider>(
+                provider => StartupConnector.Track(provider, CreateMonitoredProvider(provider, key, name, connection, connectionName)));
             services.AddSingleton(provider => GetAdministration(provider.GetRequiredService<ILockProvider>()));
             ProviderServices.Add(services, provider => GetResponseStore(provider.GetRequiredService<ILockProvider>()));
         }

@@ -40,7 +40,8 @@ internal sealed class StartupConnector(IServiceProvider services) : IHostedServi
             return;
 
         // Use the thread pool, because the application's factory might block while it connects.
-        var attempts = services.GetServices<StartupService>().Select(startupService => IgnoreFailureAsync(Task.Run(() => ConnectAsync(startupService), cancellationToken)));
+        var attempts = services.GetServices<StartupService>()
+            .Select(startupService => IgnoreFailureAsync(Task.Run(() => ConnectAsync(startupService), cancellationToken)));
         var connecting = Task.WhenAll(attempts);
         await IgnoreFailureAsync(connecting.WaitAsync(MaxStartupDelay, TimeProvider.System, cancellationToken)).ConfigureAwait(false);
     }

@@ -74,7 +74,10 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
 
     /// <summary>Returns whether the error means that the script had no effect and that the runner can resolve the cause.</summary>
     private bool CanRetry(Exception error) =>
-        ServerErrors.IsUnknownScript(error) || ServerErrors.IsTransient(error) || ServerErrors.NeedsServerIdentity(error) || script.Script.NeedsFlag(error.Message);
+        ServerErrors.IsUnknownScript(error)
+        || ServerErrors.IsTransient(error)
+        || ServerErrors.NeedsServerIdentity(error)
+        || script.Script.NeedsFlag(error.Message);
 
     // Copy the keys and arguments. If the runner times out, the client might still send the call after the batch was reused for other calls.
     private Task<RedisResult> SendThroughRunnerAsync(ScriptBatch batch, bool cluster)

@@ -70,10 +70,15 @@ internal static partial class ServerErrors
     public static bool NeedsServerIdentity(Exception error) => error is RedisServerException && HasPrefix(error, IdentifyPrefix);
 
     /// <summary>Returns the remaining restart hold-off of the server, or null if the error has a different cause.</summary>
-    public static TimeSpan? FindRemainingHoldOff(string error) =>
-        error.StartsWith(HoldOffPrefix, StringComparison.Ordinal) && long.TryParse(error.AsSpan(HoldOffPrefix.Length), CultureInfo.InvariantCulture, out var milliseconds)
+    public static TimeSpan? FindRemainingHoldOff(string error)
+    {
+        if (!error.StartsWith(HoldOffPrefix, StringComparison.Ordinal))
+            return null;
+
+        return long.TryParse(error.AsSpan(HoldOffPrefix.Length), CultureInfo.InvariantCulture, out var milliseconds)
             ? TimeSpan.FromMilliseconds(milliseconds)
             : null;
+    }
 
     /// <summary>
     /// Determines whether the script didn't run but might succeed soon: the server is busy, is loading its data, is moving a slot or isn't a
@@ -215,9 +220,14 @@ internal static partial class ServerErrors
     private static bool HasPrefix(Exception error, string code) => error.Message.StartsWith(code, StringComparison.Ordinal);
 
     // Before version 7, Redis prefixes a command's error with its location in the script, in different formats for redis.call and redis.pcall.
-    private static bool HasErrorCode(Exception error, string code) =>
-        HasPrefix(error, code)
-        || ((HasPrefix(error, "ERR Error running script") || HasPrefix(error, "@user_script: ")) && error.Message.Contains(": -" + code, StringComparison.Ordinal));
+    private static bool HasErrorCode(Exception error, string code)
+    {
+        if (HasPrefix(error, code))
+            return true;
+
+        var hasScriptLocation = HasPrefix(error, "ERR Error running script") || HasPrefix(error, "@user_script: ");
+        return hasScriptLocation && error.Message.Contains(": -" + code, StringComparison.Ordinal);
+    }
 
     // Lua writes "user_script:12". Redis writes "@user_script:12", and before version 7 also "@user_script: 12".
     [GeneratedRegex(@"@?user_script: ?(?<line>[0-9]{1,6})\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]

@@ -80,6 +80,7 @@ internal sealed class StmRun(IVersionedStore store, StmOptions options)
         if (attempt == 1)
             return;
         var maxDelayMilliseconds = Math.Min(options.MaxPause.TotalMilliseconds, InitialDelay.TotalMilliseconds * Math.Pow(2, Math.Min(attempt - 2, 30)));
-        await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.NextDouble() * maxDelayMilliseconds), store.TimeProvider, cancellationToken).ConfigureAwait(false);
+        var delay = TimeSpan.FromMilliseconds(Random.Shared.NextDouble() * maxDelayMilliseconds);
+        await Task.Delay(delay, store.TimeProvider, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -12,7 +12,9 @@ public sealed class EntryChange
     private readonly Action<StoredEntry, JsonSerializerOptions>? _setVersion;
 
     private EntryChange(
-        string key, Func<JsonSerializerOptions, (Expected Expected, Operation Operation)> prepare, Action<StoredEntry, JsonSerializerOptions>? setVersion = null)
+        string key,
+        Func<JsonSerializerOptions, (Expected Expected, Operation Operation)> prepare,
+        Action<StoredEntry, JsonSerializerOptions>? setVersion = null)
     {
         Key = EntryKey.Validate(key);
         _prepare = prepare;

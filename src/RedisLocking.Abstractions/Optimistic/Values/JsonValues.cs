@@ -141,7 +141,8 @@ internal static class JsonValues
 
     private static Entry<T> CreateEntry<T>(StoredEntry entry, T value) => new(entry.Key, value, entry.Version, entry.CreateRevision, entry.ModifyRevision);
 
-    private static JsonNodeOptions CreateNodeOptions(JsonSerializerOptions options) => new() { PropertyNameCaseInsensitive = options.PropertyNameCaseInsensitive };
+    private static JsonNodeOptions CreateNodeOptions(JsonSerializerOptions options) =>
+        new() { PropertyNameCaseInsensitive = options.PropertyNameCaseInsensitive };
 
     private static JsonTypeInfo<T> GetTypeInfo<T>(JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
 }

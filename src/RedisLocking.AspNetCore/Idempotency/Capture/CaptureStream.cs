@@ -4,7 +4,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>Buffers a response body in memory. A body that is too large, or an event stream, is forwarded to the client as it's written.</summary>
-internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeature inner, CapturedResponseFeature head, int maxBytes, Action? onStream) : Stream
+internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeature inner, CapturedResponseFeature head, int maxBytes, Action? onStream)
+    : Stream
 {
     private const string EventStreamContentType = "text/event-stream";
 
@@ -38,7 +39,9 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
         set => throw new NotSupportedException();
     }
 
-    private bool MustForward => IsStream || _buffer.Length > maxBytes || response.ContentType?.StartsWith(EventStreamContentType, StringComparison.OrdinalIgnoreCase) is true;
+    private bool MustForward => IsStream || _buffer.Length > maxBytes || HasEventStreamContentType;
+
+    private bool HasEventStreamContentType => response.ContentType?.StartsWith(EventStreamContentType, StringComparison.OrdinalIgnoreCase) is true;
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {

@@ -23,7 +23,8 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
     private readonly IReadOnlyDictionary<string, StringValues> _originalHeaders;
     private readonly int _originalStatus;
 
-    private CapturedResponse(HttpContext context, IHttpResponseBodyFeature innerBody, IHttpResponseFeature innerHead, CapturedResponseFeature head, CaptureStream stream)
+    private CapturedResponse(
+        HttpContext context, IHttpResponseBodyFeature innerBody, IHttpResponseFeature innerHead, CapturedResponseFeature head, CaptureStream stream)
         : base(stream, innerBody)
     {
         _context = context;

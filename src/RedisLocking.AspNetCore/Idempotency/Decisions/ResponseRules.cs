@@ -28,8 +28,11 @@ internal static class ResponseRules
     /// Returns whether a fenced transaction writes the response. If middleware retries the endpoint after a failed commit, the new transaction writes
     /// it.
     /// </summary>
-    public static bool ShouldStoreInTransaction(ResponseState state, IdempotencyPolicy policy, StoredResponse response) =>
-        ShouldStore(state.Stage is ResponseStage.Committing ? new ResponseState(ResponseStage.InHandler, state.Reason, DataCopy.None) : state, policy, response);
+    public static bool ShouldStoreInTransaction(ResponseState state, IdempotencyPolicy policy, StoredResponse response)
+    {
+        var effectiveState = state.Stage is ResponseStage.Committing ? new ResponseState(ResponseStage.InHandler, state.Reason, DataCopy.None) : state;
+        return ShouldStore(effectiveState, policy, response);
+    }
 
     /// <summary>Determines what is sent, counted, and logged after the attempt to store the response.</summary>
     public static Delivery GetDelivery(ResponseState state, IdempotencyPolicy policy, RunOutcome outcome)

@@ -10,7 +10,8 @@ internal sealed class RecordAddress(RecordKey key, byte[] content)
     /// <summary>Gets the digest of the request's path, query, and body.</summary>
     public byte[] Content => content;
 
-    public AnswerToKeep CreateRecord(StoredResponse response, FencingToken token, TimeSpan keepFor) => new(Name, token, content, key.Encrypt(response.Serialize()), keepFor);
+    public AnswerToKeep CreateRecord(StoredResponse response, FencingToken token, TimeSpan keepFor) =>
+        new(Name, token, content, key.Encrypt(response.Serialize()), keepFor);
 
     /// <summary>Returns the stored response, or null if there's no record or the record has no response.</summary>
     /// <exception cref="InvalidDataException">The response has an unknown format, or wasn't encrypted with this key.</exception>

@@ -11,10 +11,15 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentRequest request, TimeSpan keepFor)
 {
     /// <summary>Attempts to acquire the key's lock. Pass the records in the result to the next call.</summary>
-    public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken) =>
-        responseStore is ILockingResponseStore combinedStore
-            ? await combinedStore.TryAcquireAsync(mutex, [CreateRecordToBegin(request.Shared), CreateRecordToBegin(request.Scoped)], wait, cancellationToken).ConfigureAwait(false)
-            : new KeyAttempt(await mutex.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false), Records: null);
+    public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        if (responseStore is not ILockingResponseStore combinedStore)
+            return new KeyAttempt(await mutex.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false), Records: null);
+
+        var shared = CreateRecordToBegin(request.Shared);
+        var scoped = CreateRecordToBegin(request.Scoped);
+        return await combinedStore.TryAcquireAsync(mutex, [shared, scoped], wait, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Returns the verdict for a request that didn't acquire the lock. Such a request never runs.</summary>
     /// <exception cref="InvalidDataException">A stored response can't be read.</exception>
@@ -32,7 +37,13 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
     /// <exception cref="InvalidDataException">A stored response can't be read.</exception>
     public async Task<Verdict> BeginAsync(FencingToken token, AnswerRecord?[]? records, CancellationToken cancellationToken)
     {
-        records ??= await Task.WhenAll(BeginAsync(request.Shared, request.Shared.Content), BeginAsync(request.Scoped, request.Scoped.Content)).ConfigureAwait(false);
+        if (records is null)
+        {
+            var beginShared = BeginAsync(request.Shared, request.Shared.Content);
+            var beginScoped = BeginAsync(request.Scoped, request.Scoped.Content);
+            records = await Task.WhenAll(beginShared, beginScoped).ConfigureAwait(false);
+        }
+
         var (shared, scopedRecord) = (records[0]!, records[1]!);
         var verdict = Evaluate(shared, scopedRecord);
         if (verdict is null && shared.Answer is null && !shared.IsOf(request.Shared.Content))

@@ -49,7 +49,8 @@ internal sealed class FastEndpoint(object definition)
     {
         var request = new HandlerInput("", Request ?? typeof(object), "body") { Read = static arguments => arguments.Owner };
         var properties = request.Type.GetProperties(BindingFlags.Instance | BindingFlags.Public);
-        var body = Array.Find(properties, static property => FindAttribute(property, "FromBody") is not null) is { } bodyProperty ? request.ForProperty(bodyProperty) : request;
+        var bodyProperty = Array.Find(properties, static property => FindAttribute(property, "FromBody") is not null);
+        var body = bodyProperty is null ? request : request.ForProperty(bodyProperty);
         return properties is [] ? [] : [body, .. properties.SelectMany(property => GetPropertyInputs(property, request.ForProperty(property), naming))];
     }
 
@@ -74,5 +75,6 @@ internal sealed class FastEndpoint(object definition)
 
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A pipeline requires the interfaces of its messages, so they are not trimmed.")]
     private static bool IsMessage(Type request) =>
-        request.IsFenced() || Array.Exists(request.GetInterfaces(), static implemented => MessageInterfaces.Contains(implemented.FullName, StringComparer.Ordinal));
+        request.IsFenced()
+        || Array.Exists(request.GetInterfaces(), static implemented => MessageInterfaces.Contains(implemented.FullName, StringComparer.Ordinal));
 }

@@ -28,15 +28,19 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     public object? PageHandler { get; init; }
 
     /// <summary>Creates the input for a property of this input.</summary>
-    public HandlerInput ForProperty(PropertyInfo property) =>
-        ForNestedValue(property.PropertyType, owner => property.DeclaringType!.IsInstanceOfType(owner) ? property.GetValue(owner) : null) with { Name = property.Name };
+    public HandlerInput ForProperty(PropertyInfo property)
+    {
+        var input = ForNestedValue(property.PropertyType, owner => property.DeclaringType!.IsInstanceOfType(owner) ? property.GetValue(owner) : null);
+        return input with { Name = property.Name };
+    }
 
     /// <summary>Creates the input for a nested value, which <paramref name="step"/> reads from the value of this input.</summary>
     public HandlerInput ForNestedValue(Type type, Func<object, object?> step) =>
         this with { Type = type, Read = Read is { } outer ? arguments => Apply(step, outer(arguments)) : null };
 
     /// <summary>Gets the input for all elements of this list. Its value is a <see cref="ListElements"/>.</summary>
-    public HandlerInput AllElements(Type elementType) => ForNestedValue(elementType, static list => new ListElements([.. ((IEnumerable)list).OfType<object>()]));
+    public HandlerInput AllElements(Type elementType) =>
+        ForNestedValue(elementType, static list => new ListElements([.. ((IEnumerable)list).OfType<object>()]));
 
     /// <summary>Applies the attributes that change the name or the source of the input.</summary>
     public HandlerInput With(IEnumerable<object> attributes) => attributes.Aggregate(this, static (input, attribute) => attribute switch
@@ -138,7 +142,9 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
             return null;
 
         // The attributes of a positional record are on the parameters of its constructor.
-        var parameters = Type.GetConstructors().SelectMany(static member => member.GetParameters()).ToLookup(static member => member.Name, StringComparer.Ordinal);
+        var parameters = Type.GetConstructors()
+            .SelectMany(static member => member.GetParameters())
+            .ToLookup(static member => member.Name, StringComparer.Ordinal);
         return Type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
             .Select(property => ForProperty(property)
                 .With(parameters[property.Name].SelectMany(static parameter => parameter.GetCustomAttributes(inherit: true)))

@@ -43,7 +43,11 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
     private HandlerValue Find(HandlerInput input, string[] names, JsonPropertyInfo? owner)
     {
         if (names is not [var name, .. var rest])
-            return FindElementType(input, owner) is { } elementType ? DescribeValue(input.AllElements(elementType), property: null) : DescribeValue(input, owner);
+        {
+            return FindElementType(input, owner) is { } elementType
+                ? DescribeValue(input.AllElements(elementType), property: null)
+                : DescribeValue(input, owner);
+        }
 
         var contract = _json.GetTypeInfo(Nullable.GetUnderlyingType(input.Type) ?? input.Type);
         if (owner?.CustomConverter is not null || contract.Kind is JsonTypeInfoKind.None)

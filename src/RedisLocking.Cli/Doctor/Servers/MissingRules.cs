@@ -17,7 +17,8 @@ internal sealed class MissingRules(IReadOnlyList<TriedCommand> tried)
     // Only these commands prove that a pattern is fully allowed. The others succeed with only read or only write access to a key.
     private static readonly string[] FullAccessCommands = ["eval", "evalsha", "zpopmin", "lpop", "subscribe", "publish"];
 
-    private readonly List<TriedCommand> _rejected = [.. tried.Where(result => result.Missing is not null).DistinctBy(result => result.Missing, StringComparer.Ordinal)];
+    private readonly List<TriedCommand> _rejected =
+        [.. tried.Where(result => result.Missing is not null).DistinctBy(result => result.Missing, StringComparer.Ordinal)];
 
     public bool IsEmpty => _rejected.Count == 0;
 

@@ -10,7 +10,11 @@ internal static class ReplicationCheck
     public static Verdict Check(Node primary, bool isCluster)
     {
         if (primary.ReplicaCount is not { } count)
-            return Verdict.Unknown("INFO does not report whether there are replicas.", $"Look it up in the settings of your server or service. {AsyncReplicationNote}");
+        {
+            return Verdict.Unknown(
+                "INFO does not report whether there are replicas.",
+                $"Look it up in the settings of your server or service. {AsyncReplicationNote}");
+        }
 
         var replicas = $"The primary has {Sentence.Count(count, "replica", "replicas")}";
         var required = GetRequiredReplicas(primary);

@@ -49,8 +49,11 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
     private static bool WasDifferentLegacyLock(LockName name, RequestNames names) =>
         names.IsRespelled(name) || RunningRequest.InCurrentFlow().Any(request => request.Names?.IsRespelled(name) is true);
 
-    private static bool IsHeldByWrapper(LockName name) =>
-        RunningRequest.Find(static request => request.Lease is not null) is RunningMessage { IsWrapper: true, Names: { } wrapperNames } && wrapperNames.All.Contains(name);
+    private static bool IsHeldByWrapper(LockName name)
+    {
+        var holder = RunningRequest.Find(static request => request.Lease is not null);
+        return holder is RunningMessage { IsWrapper: true, Names: { } wrapperNames } && wrapperNames.All.Contains(name);
+    }
 
     private List<ILockLease>? FindHeld(RequestNames names)
     {

@@ -15,7 +15,8 @@ internal sealed class PlaceholderPath
     public const string ReadsProperties = "Lock templates read message properties by reflection.";
 
     private static readonly Type[] DateTypes = [typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly)];
-    private static readonly Type[] TypesWithCanonicalForm = [typeof(bool), typeof(decimal), typeof(double), typeof(float), typeof(DateTime), typeof(DateTimeOffset)];
+    private static readonly Type[] TypesWithCanonicalForm =
+        [typeof(bool), typeof(decimal), typeof(double), typeof(float), typeof(DateTime), typeof(DateTimeOffset)];
 
     private readonly List<MethodInvoker> _getters = [];
     private readonly bool _isFormattable;

@@ -18,7 +18,7 @@ internal sealed class AssemblyUses
         _referenced = metadata.TypeReferences
             .Where(type => metadata.StringComparer.Equals(metadata.GetTypeReference(type).Namespace, "RedisLocking"))
             .ToDictionary(EntityHandle (type) => type, type => metadata.GetString(metadata.GetTypeReference(type).Name));
-        _read = _referenced.Count == 0 ? [] : [.. GetGetterDeclaringTypes(metadata).Concat(GetTypeArguments(metadata)).Where(_referenced.ContainsKey).Select(type => _referenced[type])];
+        _read = _referenced.Count == 0 ? [] : FindReadTypes(metadata);
         Openers = FindOpeners(metadata);
     }
 
@@ -39,6 +39,12 @@ internal sealed class AssemblyUses
     /// attribute does neither.
     /// </summary>
     public bool Reads(string type) => _read.Contains(type);
+
+    private HashSet<string> FindReadTypes(MetadataReader metadata)
+    {
+        var readTypes = GetGetterDeclaringTypes(metadata).Concat(GetTypeArguments(metadata));
+        return [.. readTypes.Where(_referenced.ContainsKey).Select(type => _referenced[type])];
+    }
 
     // A data source is also named to configure EF Core, so only its methods count.
     private static string[] FindOpeners(MetadataReader metadata)

@@ -27,7 +27,9 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
         Completed,
     }
 
-    /// <summary>Starts to listen for the event. An <see cref="IHostBuilder"/> needs this call, because it raises the event before it registers services.</summary>
+    /// <summary>
+    /// Starts to listen for the event. An <see cref="IHostBuilder"/> needs this call, because it raises the event before it registers services.
+    /// </summary>
     public static void Subscribe() => _ = Subscription.Value;
 
     /// <summary>Returns false if the services don't belong to a host builder that is going to run the registration.</summary>

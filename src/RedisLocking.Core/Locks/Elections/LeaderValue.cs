@@ -18,7 +18,8 @@ internal static class LeaderValue
         }
         catch (EncoderFallbackException exception)
         {
-            throw new ArgumentException($"A leader's value must be valid Unicode; it has an unpaired surrogate at index {exception.Index}.", nameof(value), exception);
+            var message = $"A leader's value must be valid Unicode; it has an unpaired surrogate at index {exception.Index}.";
+            throw new ArgumentException(message, nameof(value), exception);
         }
 
         return bytes <= IElection.MaxValueBytes

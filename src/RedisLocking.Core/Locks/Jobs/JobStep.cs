@@ -23,7 +23,8 @@ internal static class JobStep
             {
                 return await step().ConfigureAwait(false);
             }
-            catch (LockUnavailableException failure) when (!failure.IsOtherKind && !cancellationToken.IsCancellationRequested && time.GetElapsedTime(startedAt) < timeout)
+            catch (LockUnavailableException failure)
+                when (!failure.IsOtherKind && !cancellationToken.IsCancellationRequested && time.GetElapsedTime(startedAt) < timeout)
             {
                 await Task.Delay(RetryDelay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -49,8 +49,13 @@ internal static class Occurrences
         $"Job '{job}' cannot be completed for {occurrence:u}, because another lease has completed that occurrence, or a later one has started. "
         + $"The lease still holds the lock. Complete the occurrence that it started."));
 
-    public static ArgumentOutOfRangeException CreateTooFarAheadException(DateTimeOffset occurrence, LockName job, DateTimeOffset now) => new(nameof(occurrence), string.Create(
-        CultureInfo.InvariantCulture,
-        $"The occurrence of job '{job}' is {occurrence:u}, but the store's time is {now:u}. "
-        + $"It may be at most {MaxAhead.TotalMinutes} minutes ahead, because all earlier occurrences would be skipped. Check the clocks and the time zone."));
+    public static ArgumentOutOfRangeException CreateTooFarAheadException(DateTimeOffset occurrence, LockName job, DateTimeOffset now)
+    {
+        var message = string.Create(
+            CultureInfo.InvariantCulture,
+            $"The occurrence of job '{job}' is {occurrence:u}, but the store's time is {now:u}. "
+            + $"It may be at most {MaxAhead.TotalMinutes} minutes ahead, because all earlier occurrences would be skipped. "
+            + $"Check the clocks and the time zone.");
+        return new ArgumentOutOfRangeException(nameof(occurrence), message);
+    }
 }

@@ -113,7 +113,8 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
         }
         catch (LockException)
         {
-            await Task.WhenAll(parts.Where(part => part.IsCompletedSuccessfully).Select(part => ReleaseDetachedAsync(part.Result, isUnused))).ConfigureAwait(false);
+            var releases = parts.Where(part => part.IsCompletedSuccessfully).Select(part => ReleaseDetachedAsync(part.Result, isUnused));
+            await Task.WhenAll(releases).ConfigureAwait(false);
             throw;
         }
     }

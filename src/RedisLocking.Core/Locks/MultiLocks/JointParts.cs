@@ -45,9 +45,9 @@ internal static class JointParts
         {
             TLock part when belongsTo(part, owner) => part,
             null => throw new ArgumentException("AllOf takes 1 to 1,000 locks; one of the specified locks is null.", "locks"),
-            _ =>
-                throw new ArgumentException(
-                    $"Lock '{distributedLock.Name}' belongs to another provider or session. AllOf takes only locks that were created by the same object.", "locks"),
+            _ => throw new ArgumentException(
+                $"Lock '{distributedLock.Name}' belongs to another provider or session. AllOf takes only locks that were created by the same object.",
+                "locks"),
         };
     }
 }

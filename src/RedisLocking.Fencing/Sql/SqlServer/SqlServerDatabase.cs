@@ -58,13 +58,16 @@ internal sealed class SqlServerDatabase : SqlDatabase
     /// Returns SQL that locks a key until the transaction ends, whether or not its row exists. HOLDLOCK would lock the range up to the next key, and so block
     /// the transactions of other locks.
     /// </summary>
-    public static string LockKey(string parameter) =>
-        $$"""
-        DECLARE @status int, @lock nvarchar(255) = CONCAT(N'RedisLocking:', OBJECT_ID(N'{table}'), N':', CONVERT(char(64), HASHBYTES('SHA2_256', {{parameter}}), 2));
-        EXEC @status = sp_getapplock @lock, 'Exclusive', 'Transaction';
-        IF @status = -3 THROW {{Thrown}}, N'{{KeyDeadlock}}', 1;
-        IF @status < 0 THROW {{Thrown}}, N'RedisLocking could not lock a row: the wait timed out or was cancelled. Run the transaction again.', 1;
-        """;
+    public static string LockKey(string parameter)
+    {
+        var keyHash = $"CONVERT(char(64), HASHBYTES('SHA2_256', {parameter}), 2)";
+        return $$"""
+            DECLARE @status int, @lock nvarchar(255) = CONCAT(N'RedisLocking:', OBJECT_ID(N'{table}'), N':', {{keyHash}});
+            EXEC @status = sp_getapplock @lock, 'Exclusive', 'Transaction';
+            IF @status = -3 THROW {{Thrown}}, N'{{KeyDeadlock}}', 1;
+            IF @status < 0 THROW {{Thrown}}, N'RedisLocking could not lock a row: the wait timed out or was cancelled. Run the transaction again.', 1;
+            """;
+    }
 
     public override bool IsMissingOrInvalidTable(DbException failure) => GetErrorNumber(failure) is UnknownTable or UnknownColumn;
 
