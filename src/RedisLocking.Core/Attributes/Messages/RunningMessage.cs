@@ -5,7 +5,10 @@ using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Core.Attributes.Messages;
 
-/// <summary>A message on its way through its locks and its transaction. It takes its locks first, and applies the policy if they are lost.</summary>
+/// <summary>
+/// Represents a message while it's being handled. It acquires the message's locks, runs the handler (in a transaction if the message is fenced), and
+/// applies the lock policy if the lease is lost.
+/// </summary>
 [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
 internal sealed class RunningMessage : RunningRequest
 {
@@ -16,33 +19,41 @@ internal sealed class RunningMessage : RunningRequest
     private IReadOnlyList<MissingValue>? _missingValues;
     private bool _hasSucceeded;
 
-    /// <param name="locks">The locks of its type.</param>
-    /// <param name="message">The message that names them. Null for a wrapper around a message without a lock.</param>
-    /// <param name="scope">The services of the handler. Null if they are unknown, which a fenced message does not allow.</param>
-    /// <param name="caller">Cancels the wait and the handler.</param>
+    /// <summary>Initializes the state for handling one message.</summary>
+    /// <param name="locks">The locks of the message type.</param>
+    /// <param name="message">The message that provides the values for the lock names, or null for a wrapper whose inner message has no lock.</param>
+    /// <param name="scope">The service scope of the handler, or null if it's unknown. A fenced message requires a scope.</param>
+    /// <param name="caller">The sender's cancellation token, which cancels both the wait for the locks and the handler.</param>
     public RunningMessage(MessageTypeLocks locks, object? message, IServiceProvider? scope, CancellationToken caller)
         : base(locks.Settings.Type.FullName!, locks.Logger)
     {
-        (_locks, _message, _caller, Token) = (locks, message, caller, caller);
-        (MessageType, Policy, IsFenced) = (locks.Settings.Type, locks.Settings.Policy, locks.IsFenced);
-        (Scope, Transactions) = (scope, ApplicationTransactions.From(scope));
+        _locks = locks;
+        _message = message;
+        _caller = caller;
+        Token = caller;
+        MessageType = locks.Settings.Type;
+        Policy = locks.Settings.Policy;
+        IsFenced = locks.IsFenced;
+        Scope = scope;
+        Transactions = ApplicationTransactions.From(scope);
     }
 
-    /// <summary>Whether the request has taken its locks for the message inside of it.</summary>
+    /// <summary>Gets whether this request is a wrapper that acquires the locks on behalf of its inner message.</summary>
     public bool IsWrapper => _locks.Settings.IsForInner;
 
-    /// <summary>The token for the handler. It is cancelled with the sender's token, and when the lease is lost.</summary>
+    /// <summary>Gets the cancellation token for the handler. It's canceled when the sender's token is canceled or the lease is lost.</summary>
     public CancellationToken Token { get; private set; }
 
     private bool IsLost => Lease?.LostWithReplacements().IsCancellationRequested is true;
 
     private bool IsStoppedByLoss => IsLost && !_caller.IsCancellationRequested;
 
-    // A loss after the commit must not report a fenced request as failed.
+    // A fenced request is excluded, because it must not be reported as failed if its lease is lost after the commit.
     private bool AbortsOnLoss => Policy!.WhenLost == WhenLost.Abort && !IsFenced;
 
-    /// <param name="work">The rest of the pipeline.</param>
-    /// <param name="onConflict">Gives the result of a conflict. If it is null, the conflict is thrown.</param>
+    /// <summary>Acquires the locks, runs the handler, and returns its result.</summary>
+    /// <param name="work">The rest of the pipeline, including the handler.</param>
+    /// <param name="onConflict">Creates the result for a lock conflict. If it's null, the <see cref="LockConflictException"/> is thrown.</param>
     public Task<TResult> HandleAsync<TResult>(Func<CancellationToken, Task<TResult>> work, Func<LockConflictException, TResult>? onConflict) =>
         RunAsync(async () =>
         {
@@ -63,7 +74,10 @@ internal sealed class RunningMessage : RunningRequest
             }
         });
 
-    /// <summary>For a stream. It has the turn only while it acquires, because its reader may send other requests between two items.</summary>
+    /// <summary>
+    /// Acquires the locks and enumerates the items of a stream handler. The stream holds its turn in the enclosing transaction only while it acquires
+    /// the locks, because its consumer might send other requests between two items.
+    /// </summary>
     public IAsyncEnumerable<TItem> HandleAsync<TItem>(Func<IAsyncEnumerable<TItem>> work) => StreamAsync(ItemsAsync(work), _caller);
 
     protected override async ValueTask ReleaseAsync(ILockLease? lease)
@@ -75,7 +89,7 @@ internal sealed class RunningMessage : RunningRequest
         }
         catch (LockUnavailableException)
         {
-            // The handler ended within its lease. The provider frees the lock as soon as the store answers.
+            // The handler completed while its lease was valid. The provider releases the lock as soon as the store is available again.
         }
         finally
         {
@@ -108,7 +122,7 @@ internal sealed class RunningMessage : RunningRequest
         return attempt.Deadlock ?? new LockConflictException(name, Policy.Wait, Policy.RetryAfter);
     }
 
-    // A fenced message that proceeds without a value has no lease, and still commits all or nothing.
+    // If a fenced message proceeds despite a missing placeholder value, it might have no lease, but its changes are still committed atomically.
     private Task<TResult> RunFencedAsync<TResult>(IFencedWork fenced, Func<CancellationToken, Task<TResult>> work)
     {
         if (Transaction?.Find(fenced) is { } open)
