@@ -9,7 +9,7 @@ namespace RedisLocking.AspNetCore.Transactions;
 
 /// <summary>
 /// Runs a request in its transaction. The transaction directly surrounds the endpoint, so it's inside the request's lock and idempotency key. The response is
-/// buffered until the transaction has ended.
+/// buffered until the transaction completes.
 /// </summary>
 internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRequests> logger)
 {

@@ -11,7 +11,7 @@ internal enum FenceSteps
     RejectOutsideFencedTransaction = 1 << 1,
     WarnOfSqlOutsideFencedTransaction = 1 << 2,
 
-    /// <summary>Checks that the guarded transaction still exists in the database, if the driver can't detect that it has ended.</summary>
+    /// <summary>Checks that the guarded transaction still exists in the database, if the driver can't detect that it has completed.</summary>
     CheckWrite = 1 << 3,
     WarnOfManyHolders = 1 << 4,
     WarnOfUnguardedSql = 1 << 5,
@@ -26,7 +26,7 @@ internal enum FenceSteps
     /// <summary>Makes the commit of the transaction depend on the locks.</summary>
     Depend = 1 << 9,
 
-    /// <summary>Begins a new transaction if the database has ended the current one without the driver detecting it.</summary>
+    /// <summary>Begins a new transaction if the database has terminated the current one without the driver detecting it.</summary>
     Reopen = 1 << 10,
 
     /// <summary>Records the tokens, unless the context has already done so.</summary>
@@ -38,7 +38,7 @@ internal enum FenceSteps
     /// <summary>Applies the idle limit to the hidden transaction, because no application code runs before it commits.</summary>
     LimitIdleTime = 1 << 13,
 
-    /// <summary>Logs a warning after the command if the command itself has ended the hidden transaction.</summary>
+    /// <summary>Logs a warning after the command if the command itself has completed the hidden transaction.</summary>
     WatchForCommit = 1 << 14,
 
     /// <summary>Checks the tokens and locks their rows now, because the commit might bypass EF Core.</summary>

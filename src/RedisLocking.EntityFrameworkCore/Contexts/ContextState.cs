@@ -59,7 +59,7 @@ internal sealed class ContextState
     public IDbContextTransaction? Transaction => _watch?.Savepoints is [.., var innermost] ? innermost : Outer;
 
     /// <summary>
-    /// Gets the most recent transaction, which might have ended. This doesn't access the context, so it's safe while another thread uses the context.
+    /// Gets the most recent transaction, which might have completed. This doesn't access the context, so it's safe while another thread uses the context.
     /// </summary>
     public OuterTransaction? Latest => _outer;
 

@@ -5,7 +5,7 @@ using RedisLocking.EntityFrameworkCore.Diagnostics;
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>
-/// Represents a transaction that a <c>[Fenced]</c> handler has begun, as a savepoint. Its commit takes effect only if the fenced transaction commits.
+/// Represents a transaction that a <c>[Fenced]</c> handler has started, as a savepoint. Its commit takes effect only if the fenced transaction commits.
 /// </summary>
 /// <param name="inner">The fenced transaction.</param>
 /// <param name="watch">The watch of the fenced transaction.</param>

@@ -83,7 +83,7 @@ internal sealed class TransactionWatch
 
     public HandlerWrites Writes { get; }
 
-    /// <summary>Gets the transactions that the <c>[Fenced]</c> handler has begun and not yet ended, with the innermost one last.</summary>
+    /// <summary>Gets the transactions that the <c>[Fenced]</c> handler has started and not yet completed, with the innermost one last.</summary>
     public List<SavepointTransaction> Savepoints { get; } = [];
 
     public JoinedContexts Joined => field ??= new JoinedContexts(this);
@@ -92,11 +92,11 @@ internal sealed class TransactionWatch
 
     private bool IsCurrent => _local is null ? IsInScope() : _relational.CurrentTransaction == _local;
 
-    // EF Core clears its current transaction both when the connection is lost and when the owner ends it. After a lost connection, only a call to End shows
-    // that the owner has ended it.
+    // EF Core clears its current transaction both when the connection is lost and when the owner completes it. After a lost connection, only a call to End
+    // shows that the owner has completed it.
     private bool IsOver => !HasHandler && (_hasLostConnection ? !IsSameRental() : !IsCurrent);
 
-    /// <summary>Ends the watch if its transaction is over, and returns whether it has ended.</summary>
+    /// <summary>Stops the watch if its transaction has completed, and returns whether the watch is stopped.</summary>
     public bool EndIfOver()
     {
         if (!_hasEnded && IsOver)

@@ -19,7 +19,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
 
     public DbDataReader? Reader { get; set; }
 
-    /// <summary>Gets or sets whether the command is raw SQL, which might have ended the transaction.</summary>
+    /// <summary>Gets or sets whether the command is raw SQL, which might have committed or rolled back the transaction.</summary>
     public bool IsRaw { get; set; }
 
     /// <summary>The exception to throw if the command attempts to write. It's set if the fence has made the transaction read-only.</summary>
@@ -27,8 +27,8 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
 
     /// <summary>Begins a transaction for the command, or returns null if the connection doesn't allow one.</summary>
     /// <remarks>
-    /// The application might have begun a transaction on the connection without EF Core, which Npgsql allows. SQL Server also rejects a new transaction while
-    /// a reader is open on the connection.
+    /// The application might have started a transaction on the connection without EF Core, which Npgsql allows. SQL Server also rejects a new transaction
+    /// while a reader is open on the connection.
     /// </remarks>
     public static async Task<CommandTransaction?> BeginAsync(DbCommand command, CancellationToken cancellationToken)
     {

@@ -156,7 +156,7 @@ internal sealed class GuardedTransaction(object identity)
     /// </summary>
     public void End() => _hasEnded = true;
 
-    /// <summary>Returns null if the driver knows that the transaction has ended.</summary>
+    /// <summary>Returns null if the driver knows that the transaction has completed.</summary>
     public FencedTransaction? FindSession(DbConnection connection) =>
         Local is null ? ScopeTransaction.Joined(connection, (Transaction)identity) : LocalTransaction.Find(Local);
 }

@@ -166,8 +166,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
             + "Remove that transaction, or begin it inside the handler.")
         : PendingResponseRecord.WriteAsync(watch, answer, cancellationToken);
 
-    // Verifies that the transaction is still open. A command that bypassed EF Core might have ended it, and the commit would report no error. Releasing the
-    // savepoint is sufficient proof, because only the transaction that was begun for the handler has it.
+    // Verifies that the transaction is still open. A command that bypassed EF Core might have completed it, and the commit would report no error.
+    // Releasing the savepoint is sufficient proof, because only the transaction that was started for the handler has it.
     private async Task VerifyStillOpenAsync()
     {
         if (_isVerified)

@@ -15,7 +15,7 @@ internal sealed class LocalTransaction : FencedTransaction
     public override bool IsOpen => Find(_transaction)?.Connection == Connection;
 
     /// <summary>
-    /// Returns a wrapper for the transaction, or null if it has ended. Drivers would autocommit the statements of a transaction that has ended.
+    /// Returns a wrapper for the transaction, or null if it has completed. Drivers would autocommit the statements of a completed transaction.
     /// </summary>
     public static LocalTransaction? Find(DbTransaction transaction)
     {

@@ -76,7 +76,7 @@ public sealed class SqlAnswerStore : IAnswerStore
     /// <param name="answer">The response to store.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="LockLostException">A newer request with the same idempotency key has started.</exception>
-    /// <exception cref="ArgumentException">The transaction has ended, or its connection is not open.</exception>
+    /// <exception cref="ArgumentException">The transaction has completed, or its connection is not open.</exception>
     /// <exception cref="InvalidOperationException">The table is missing or has the wrong structure, or the dialect doesn't match the connection.</exception>
     /// <exception cref="DbException">The database reported an error.</exception>
     /// <remarks>If this method throws, the transaction can no longer commit anything.</remarks>

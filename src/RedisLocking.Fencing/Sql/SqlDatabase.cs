@@ -124,7 +124,7 @@ internal abstract class SqlDatabase
     /// <summary>Adapts statements to run on a connection without a transaction.</summary>
     public virtual string WithAutocommit(string statements) => statements;
 
-    /// <summary>Adapts statements so that they fail outside of a transaction, for a driver that doesn't detect that the transaction has ended.</summary>
+    /// <summary>Adapts statements so that they fail outside of a transaction, for a driver that doesn't detect that the transaction has completed.</summary>
     public virtual string InTransaction(string statements) => statements;
 
     /// <summary>Runs the statements for each lock, and returns the locks for which they returned no row.</summary>

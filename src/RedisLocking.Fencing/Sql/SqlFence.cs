@@ -61,7 +61,7 @@ public sealed class SqlFence
     /// <param name="lease">The lease that protects the writes. It can guard multiple transactions, even concurrently.</param>
     /// <param name="cancellationToken">A token that cancels the wait for a previous transaction of the same lock.</param>
     /// <exception cref="LockLostException">The lease is lost, or the fence row has a newer token or the same token from another lease.</exception>
-    /// <exception cref="ArgumentException">The transaction has ended, or its connection is not open.</exception>
+    /// <exception cref="ArgumentException">The transaction has completed, or its connection is not open.</exception>
     /// <exception cref="InvalidOperationException">
     /// The fence table is missing or has the wrong structure, or the dialect doesn't match the connection.
     /// </exception>

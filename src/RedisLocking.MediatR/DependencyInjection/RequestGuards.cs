@@ -59,7 +59,7 @@ internal static class RequestGuards
     public static bool IsOneOf(this ServiceDescriptor service, params Type[] definitions) =>
         service.ImplementationType is { IsGenericType: true } type && definitions.Contains(type.GetGenericTypeDefinition());
 
-    // The first behavior is the outermost. Only a behavior that the application inserts at the start afterward precedes these.
+    // The first behavior is the outermost. Only a behavior that the application inserts at index 0 afterward precedes these.
     private static void AddOpenBehaviors(IServiceCollection services, HashSet<ServiceDescriptor> existing)
     {
         RemoveGuards(services, static _ => true);

@@ -7,7 +7,7 @@ namespace RedisLocking.Mongo;
 /// Lists the transactions that might have locked the document of a lock, so that a newer holder can abort them. MongoDB leaves the transaction of a paused or
 /// crashed process open for a minute, and doesn't report which transaction blocks a writer.
 /// </summary>
-/// <remarks>The list only shortens waits. No guarantee depends on it, and an entry for a transaction that has ended is harmless.</remarks>
+/// <remarks>The list only shortens waits. No guarantee depends on it, and an entry for a completed transaction is harmless.</remarks>
 internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection)
 {
     // There is one entry for each session. More would be needed only if one lease guarded more concurrent transactions than this.

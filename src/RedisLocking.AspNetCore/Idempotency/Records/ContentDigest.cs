@@ -158,7 +158,7 @@ internal sealed class ContentDigest
                 {
                     Add(':', member.Name);
                     if (member.Name.StartsWith('$'))
-                        Add('$', index.ToString(CultureInfo.InvariantCulture)); // Binders accept "$type" only at the start.
+                        Add('$', index.ToString(CultureInfo.InvariantCulture)); // Binders accept "$type" only as the first member.
                     AddJson(member.Value);
                 }
 

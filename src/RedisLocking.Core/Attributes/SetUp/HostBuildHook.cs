@@ -51,8 +51,8 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
     }
 
     /// <summary>
-    /// Inserts a deferred registration where it would be if it had been inserted at the start of <paramref name="earlierServices"/>.
-    /// Only a service that the application has since inserted at the start precedes it.
+    /// Inserts a deferred registration where it would be if it had been inserted as the first item of <paramref name="earlierServices"/>.
+    /// Only a service that the application has since inserted at index 0 precedes it.
     /// </summary>
     public static void InsertFirst(IServiceCollection services, HashSet<ServiceDescriptor> earlierServices, ServiceDescriptor descriptor)
     {

@@ -7,7 +7,7 @@ internal sealed class AfterCommitCallbacks
     private bool? _hasCommitted;
 
     /// <summary>
-    /// Adds a callback. If a task that the handler hasn't awaited adds one after the transaction has ended, it runs immediately after a commit, and is
+    /// Adds a callback. If a task that the handler hasn't awaited adds one after the transaction completes, it runs immediately after a commit, and is
     /// discarded after a rollback.
     /// </summary>
     public Task AddAsync(Func<Task> work)

@@ -93,7 +93,7 @@ internal sealed class DeferredLeaseSet
     }
 
     /// <summary>
-    /// Releases the leases, or passes them to the <see cref="Heir"/>. Call this when the transaction has ended. A borrowed lease is released when it's
+    /// Releases the leases, or passes them to the <see cref="Heir"/>. Call this after the transaction completes. A borrowed lease is released when it's
     /// returned.
     /// </summary>
     public Task ReleaseAsync()

@@ -20,7 +20,7 @@ internal partial class RunningRequest
     /// <summary>The fenced transaction that the request runs in. Null if there is none.</summary>
     public OpenTransaction? Transaction { get; private set; }
 
-    /// <summary>Gets or sets the database package's state for the transaction that it has begun for this request. It's null after that transaction.</summary>
+    /// <summary>Gets or sets the database package's state for the transaction that it started for this request, or null after it completes.</summary>
     public object? DatabaseState { get; set; }
 
     /// <summary>

@@ -74,7 +74,7 @@ internal sealed class MySqlDatabase : SqlDatabase
     // The database server might be configured with autocommit=0.
     public override string WithAutocommit(string statements) => $"{statements};\nCOMMIT";
 
-    // A MySql.Data transaction still appears open after it has ended, and no driver detects that a deadlock or DDL has ended one.
+    // A MySql.Data transaction still appears open after it has completed, and no driver detects that a deadlock or DDL has terminated one.
     public override string InTransaction(string statements) => $"SAVEPOINT redis_locking; RELEASE SAVEPOINT redis_locking;\n{statements}";
 
     public override async Task<FenceClaim?> GuardAsync(FencedTransaction transaction, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)

@@ -101,7 +101,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
         "IF OBJECT_ID(N'{table}') IS NULL DELETE FROM {table} WHERE 1 = 0;\n"
         + $"SET XACT_ABORT ON; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN TRANSACTION;\n{statements};\nCOMMIT";
 
-    // A failed transaction doesn't outlast its batch, and SqlClient autocommits the commands of a transaction that has ended. However, it rejects those
+    // A failed transaction doesn't outlast its batch, and SqlClient autocommits the commands of a completed transaction. However, it rejects those
     // commands while the connection has another transaction, which lasts until the connection is closed.
     public override async Task DoomAsync(LocalTransaction transaction)
     {
