@@ -9,7 +9,7 @@ namespace RedisLocking.Cli.Measuring;
 /// <param name="ShortestTtl">The minimum recommended TTL. With a shorter one, late replies can cause a lease to be lost.</param>
 internal sealed record Measurement(Percentiles RoundTrip, Percentiles HandOff, double ShortestTtl)
 {
-    // A renewal is due after a third of the TTL, which leaves time for twenty slow round trips.
+    // The number of slow (p99) round trips that must fit in the TTL. A renewal is due after a third of the TTL, which leaves time for twenty of them.
     private const int SlowRoundTrips = 30;
 
     // Common TTLs, in seconds. Below a second, the pauses of a busy machine matter more than the store's latency.

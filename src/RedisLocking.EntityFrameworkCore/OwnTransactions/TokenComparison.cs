@@ -23,7 +23,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     {
         var pending = await ExcludeLockedByOtherTransactionAsync(locks, cancellationToken).ConfigureAwait(false);
 
-        // SQLite has one writer, so recording any token would wait for that other transaction too.
+        // SQLite allows only one writer. If another transaction of this async flow has written a fence row, recording any token would wait for it.
         var wouldWaitForItself = Rows.Provider.HasOneWriter && !check.LocksRows && HeldLock.FromCurrentFlow().Exists(Rows.IsWrittenByOther);
         if (wouldWaitForItself)
         {
@@ -62,7 +62,10 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         return [.. locks.Except(lockedByOther)];
     }
 
-    /// <summary>Brings the rows that already have their lease into a state, and returns the remaining locks.</summary>
+    /// <summary>
+    /// Verifies that the rows of previously recorded leases still contain those leases, and locks or updates the rows if <paramref name="state"/>
+    /// requires it. Returns the locks whose tokens must still be recorded.
+    /// </summary>
     private async Task<List<HeldLock>> VerifyAsync(List<HeldLock> locks, RowState state, CancellationToken cancellationToken)
     {
         var expected = locks.FindAll(held => held.WasRecorded);
@@ -72,7 +75,8 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         return [.. locks.Except(verified)];
     }
 
-    // An attempt to record a token waits for the newer holder's transaction and locks its row. A query that may run anyway shouldn't do either.
+    // Recording a token would wait for the newer holder's transaction and lock its row. A query that is allowed even with an outdated token needs
+    // neither, so its lock is excluded if the row has a newer token.
     private async Task<List<HeldLock>> ExcludeSupersededAsync(List<HeldLock> locks, CancellationToken cancellationToken)
     {
         List<HeldLock> remaining = [];
@@ -129,7 +133,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
 
     private void OnPassed(HeldLock held, RowState state, bool hasRecorded)
     {
-        // A token that is known to be committed remains known after this transaction.
+        // If the token is already committed, don't replace that state with one that is valid only until this transaction ends.
         var keepsCommittedState = check.IsCommitNext && checker.Known.GetState(held, transaction: null) == RowState.Recorded;
         if (!keepsCommittedState)
             checker.Known.SetState(held, state, check.Transaction);

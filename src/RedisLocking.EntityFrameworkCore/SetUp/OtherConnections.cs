@@ -34,7 +34,10 @@ internal static class OtherConnections
         }
     }
 
-    /// <summary>Whether a driver class might connect to a kind of database. Generic classes can, and so can any class if the kind is unknown.</summary>
+    /// <summary>
+    /// Returns whether an ADO.NET class or method might connect to a database of the specified dialect. The result is true if the dialect is unknown,
+    /// or if the class isn't specific to one driver, such as <c>DbDataSource</c>.
+    /// </summary>
     public static bool CanReach(string opener, SqlFenceDialect? dialect)
     {
         var driver = Array.Find(Drivers, driver => opener.StartsWith(driver.Prefix, StringComparison.Ordinal));

@@ -35,7 +35,7 @@ internal static class RequestGuards
         }
     }
 
-    /// <summary>Replaces the guards of single requests with open generic behaviors, which supply the lock.</summary>
+    /// <summary>Replaces the guards of individual request types with open generic behaviors, which acquire the lock if no other behavior does.</summary>
     /// <remarks>
     /// Only an open generic behavior covers generic requests and assemblies that are loaded later. It would turn a later <c>TryAdd</c> by the
     /// application into a no-op, so <c>AddRedisLocks</c> defers it until the host is built. Until then, the guards supply the lock for a service

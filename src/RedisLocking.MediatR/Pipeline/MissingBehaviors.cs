@@ -27,7 +27,7 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
     public bool CapturesSenderScope(Type request) => supplies || RegisteredRequest.GetBehaviorServiceTypes(request).All(behavior => registrations.Any(service =>
         service.ServiceType == behavior && service.ImplementationType == typeof(OutermostBehavior<,>).MakeGenericType(behavior.GenericTypeArguments)));
 
-    // Another container can have more behaviors than the service collection, or wrap them in decorators, so both are checked.
+    // A third-party container can add behaviors or wrap them in decorators, so check both the resolved behaviors and the service collection.
     private TLocking? Decide<TBehavior, TLocking>(IServiceProvider scope)
         where TLocking : class, TBehavior
     {

@@ -26,7 +26,9 @@ internal sealed class ProblemException(int status, string code, string message, 
     public static ProblemException StoreFull(string cause) => new(
         StatusCodes.Status507InsufficientStorage, ProblemCodes.StoreFull, $"{cause} Nothing was changed. {OutOfMemoryAdvice}");
 
-    /// <summary>Creates the exception for a request that wasn't sent to Redis because previous calls are still pending.</summary>
+    /// <summary>
+    /// Creates the exception for a request that wasn't sent to Redis, because previous calls are still pending or its memory usage couldn't be read.
+    /// </summary>
     public static ProblemException NotSent() =>
         new(StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "The store did not respond. Nothing was changed. Try again.");
 

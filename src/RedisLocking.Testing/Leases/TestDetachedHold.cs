@@ -19,7 +19,7 @@ internal sealed class TestDetachedHold(DetachedGrant grant, TestStore store) : I
 
     public bool Revoke(string reason)
     {
-        // Attach first, because a release through the handle would honor MinHold.
+        // Convert it to a regular lease first, because a release through the handle would honor MinHold.
         if (_inner.HoldAsync().AsTask() is { IsCompletedSuccessfully: true } attached)
             _ = LockLease.ReleaseUnusedAsync(attached.Result).AsTask();
         return store.EndDetached(LeaseId, LockEventKind.Lost);

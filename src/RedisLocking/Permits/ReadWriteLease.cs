@@ -46,7 +46,8 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, LockEn
     {
         ThrowIfLost();
 
-        // A release must not pass on an entry that Redis is replacing. Check again after pinning, because a release might just have done so.
+        // Pin the entry, so that a concurrent release can't hand it to a local waiter while Redis replaces it. Then check again, because a release
+        // might have handed it over just before it was pinned.
         Entry.MarkPinned();
         ThrowIfLost();
         if (await locks.DowngradeAsync(Entry).ConfigureAwait(false) is { } reader)

@@ -20,7 +20,7 @@ public sealed class KeyRange
     /// <summary>Gets the key prefix, or the key if the range is a single entry. The value is null for a group.</summary>
     public string? KeyPrefix { get; }
 
-    /// <summary>Gets the name of the group, or null for a prefix.</summary>
+    /// <summary>Gets the name of the group, or null if the range isn't a group.</summary>
     public string? GroupName { get; }
 
     /// <summary>Gets a value indicating whether the range is a single entry.</summary>

@@ -6,7 +6,8 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <remarks>
 /// Older versions use only the shared record, and compare requests byte for byte. The response is stored there so that old and new processes can
 /// replay each other's responses. The endpoint-scoped record is used to compare the logical content while there's no response yet. It contains the
-/// response only if a twin endpoint responded to the same key first. Both records are read concurrently, so the second one adds no round trip.
+/// response only if another endpoint with the same HTTP method and route responded to the same key first. Both records are read concurrently, so the
+/// second one adds no round trip.
 /// </remarks>
 internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentRequest request, TimeSpan keepFor)
 {

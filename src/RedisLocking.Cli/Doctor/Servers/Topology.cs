@@ -22,7 +22,7 @@ internal sealed record Topology(string Setup, IReadOnlyList<Node> Nodes)
 
     /// <summary>Discovers and reads the servers.</summary>
     /// <exception cref="Scripting.StoreFailure">No server responds.</exception>
-    /// <exception cref="CommandException">No primary responds.</exception>
+    /// <exception cref="CommandException">No primary responds, or a Cluster doesn't list its nodes.</exception>
     public static async Task<Topology> DiscoverAsync(DoctorClient client)
     {
         var multiplexer = await client.ConnectAsync();
