@@ -28,7 +28,7 @@ internal static class JoinedScripts
             }
         }
 
-        var loaded = (IDictionary)Script.GetField("All", Statics)!.GetValue(null)!;
+        var loaded = (IDictionary)Script.GetField("ByHash", Statics)!.GetValue(null)!;
         List<(string, string)> scripts = [.. loaded.Values.Cast<object>().Select(script => (Get(script, "Name"), Get(script, "Text")))];
         foreach (var project in files)
         {
