@@ -35,6 +35,7 @@ public sealed class RealTimeTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task RedLock_adapter_on_Redis_waits_for_the_wait_time_plus_the_default_wait_in_real_time()
     {
         await using var services = CreateServices().AddRedLockFactory().BuildServiceProvider();
