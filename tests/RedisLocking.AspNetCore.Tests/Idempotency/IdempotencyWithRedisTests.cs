@@ -24,9 +24,9 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
         await using var app = await StartAsync(network.Endpoint);
         await using var other = await StartAsync(network.Endpoint);
 
-        // After startup, each instance reads the same marker record in the background. Those calls don't belong to a request.
-        await Eventually.BecomesTrueAsync(() => !calls.IsEmpty, "the marker record is read");
-        var marker = calls.Keys.First()[..32];
+        // Two records don't belong to a request: the one that StartAsync reads, and a marker that each instance reads in the background.
+        await Eventually.BecomesTrueAsync(() => GetRecords().Count == 2, "both startup records are read");
+        var startupRecords = GetRecords();
 
         var response = await app.Http.PostAsync("orders/1", ["a"]).TextAsync();
         CountRequestCalls().ShouldBe(2);
@@ -34,7 +34,9 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
         (await other.Http.PostAsync("orders/1", ["a"]).TextAsync()).ShouldBe(response);
         CountRequestCalls().ShouldBe(3);
 
-        int CountRequestCalls() => calls.Keys.Count(call => !call.StartsWith(marker, StringComparison.Ordinal));
+        HashSet<string> GetRecords() => [.. calls.Keys.Select(call => call[..32])];
+
+        int CountRequestCalls() => calls.Keys.Count(call => !startupRecords.Contains(call[..32]));
     }
 
     [Theory]
