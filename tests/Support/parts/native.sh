@@ -7,7 +7,7 @@
 # --no-build skips the build of the tests, and never that of the file. The options after "--" go to xunit.
 
 classes=() builds=true
-for class in Run Signal Crash CronOverRedis Terminal Looking Completion DoctorCommand Service; do classes+=(-class "*.${class}Tests"); done
+for class in Run Signal Crash CronOverRedis Terminal Inspection Completion DoctorCommand Service; do classes+=(-class "*.${class}Tests"); done
 # shellcheck disable=SC2034 # run_tests reads the options.
 while [ $# -gt 0 ]; do
   case $1 in
