@@ -31,7 +31,10 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
 
     public KeySpace Keys { get; } = new(options.KeyPrefix);
 
-    // The simulation sets the next three properties, so that a seed reproduces its run.
+    /// <summary>
+    /// Gets the source of lease IDs. The simulation tests set this property, <see cref="Random"/> and <see cref="Stripes"/>, so that a seed
+    /// reproduces its run.
+    /// </summary>
     public LeaseIds Ids { get; init; } = new(timeProvider ?? TimeProvider.System);
 
     /// <summary>Gets the source of the random retry delays for a quorum's waiters.</summary>

@@ -120,10 +120,10 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         if (options.RestartHoldOff is { } holdOff)
         {
             _holdOff = new HoldOff(holdOff, runner, options.OperationDeadline);
-            runner.OnSlotHeldOff = left =>
+            runner.OnSlotHeldOff = remaining =>
             {
                 if (SpreadsHoldOff)
-                    _holdOff.OnRejected(left);
+                    _holdOff.OnRejected(remaining);
             };
         }
 
@@ -136,7 +136,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         var mutexes = new LockStore(MutexScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
         _permits = new LockStore(PermitScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
         _wake = new WakeChannel(
-            _messages, clock, _host.Wheel, _keys.WakeChannels + ids.Random, grant => ReleaseUnexpectedHandoff(grant, GetStore(grant.LeaseId)));
+            _messages, clock, _host.Wheel, _keys.WakeChannels + ids.Random, handoff => ReleaseUnexpectedHandoff(handoff, GetStore(handoff.LeaseId)));
         if (_messages != _connection)
             _connection.WhenChanged(_wake.Probe.Reset);
         _services = new ContentionServices(_host, ids, _wake, _sweeper, options)
@@ -187,8 +187,8 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     internal ScriptResender Scripts { get; }
 
     /// <summary>
-    /// Gets whether a hold-off in one slot starts the hold-off in all slots. A trial on a user's Cluster turns this off, because it
-    /// must not write that many keys.
+    /// Gets whether a hold-off in one slot starts the hold-off in all slots. The <c>redislock doctor</c> command turns this off,
+    /// because it must not write a key to every slot of a user's Cluster.
     /// </summary>
     internal bool SpreadsHoldOff { get; init; } = true;
 
@@ -286,7 +286,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         if (_messages != _connection)
             _messages.Dispose();
         else if (!_connection.OwnsClient)
-            _ = Task.WhenAll(_wake.CloseAsync(_options.OperationDeadline), _forcedChannel.CloseAsync(_options.OperationDeadline));
+            _ = UnsubscribeAsync();
         _connection.Dispose();
         _acks?.Dispose();
         EndClose();
@@ -303,7 +303,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         if (_messages != _connection)
             await _messages.DisposeAsync().ConfigureAwait(false);
         else if (!_connection.OwnsClient)
-            await Task.WhenAll(_wake.CloseAsync(_options.OperationDeadline), _forcedChannel.CloseAsync(_options.OperationDeadline)).ConfigureAwait(false);
+            await UnsubscribeAsync().ConfigureAwait(false);
         await _connection.DisposeAsync().ConfigureAwait(false);
         if (_acks is not null)
             await _acks.DisposeAsync().ConfigureAwait(false);
@@ -367,9 +367,18 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         await _table.WaitForCleanupAsync().ConfigureAwait(false);
     }
 
+    private Task UnsubscribeAsync()
+    {
+        var wakeChannelClosed = _wake.CloseAsync(_options.OperationDeadline);
+        var forcedChannelClosed = _forcedChannel.CloseAsync(_options.OperationDeadline);
+        return Task.WhenAll(wakeChannelClosed, forcedChannelClosed);
+    }
+
+    /// <summary>Rejects new calls and fails pending waits. Returns false if disposal has already started.</summary>
     private bool BeginClose()
     {
-        if (Interlocked.Exchange(ref _closed, 1) != 0)
+        var wasClosed = Interlocked.Exchange(ref _closed, 1) != 0;
+        if (wasClosed)
             return false;
         _table.Close();
         _observers.Close();

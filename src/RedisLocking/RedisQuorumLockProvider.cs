@@ -184,7 +184,8 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
             return;
 
         await _host.CloseAsync(_table.WaitForCleanupAsync, _options.OperationDeadline).ConfigureAwait(false);
-        await _sweeper.DrainAsync(Task.WhenAll(_servers.Select(server => server.DrainAsync()))).ConfigureAwait(false);
+        var serversDrained = Task.WhenAll(_servers.Select(server => server.DrainAsync()));
+        await _sweeper.DrainAsync(serversDrained).ConfigureAwait(false);
         await Task.WhenAll(_servers.Select(server => server.Connection.DisposeAsync().AsTask())).ConfigureAwait(false);
         await _setup.FlushTelemetryAsync().ConfigureAwait(false);
         EndClose();
@@ -201,7 +202,8 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     private async Task<string?> GetWarningAsync(CancellationToken cancellationToken)
     {
         var warnings = await Task.WhenAll(_servers.Select(server => server.Connection.Eviction!.GetWarningAsync(cancellationToken))).ConfigureAwait(false);
-        return string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } all ? all : null;
+        var combined = string.Join(' ', warnings.OfType<string>());
+        return combined.Length > 0 ? combined : null;
     }
 
     private static RedisLockOptions Validate(RedisLockOptions options) => RedisLockOptionsRules.ValidateAndClone(
@@ -217,9 +219,11 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     // Use only the endpoints, because the connection string can contain a password.
     private static string GetServerName(string connectionString) => string.Join(',', ConnectionString.Read(connectionString).EndPoints);
 
+    /// <summary>Rejects new calls and fails pending waits. Returns false if disposal has already started.</summary>
     private bool BeginClose()
     {
-        if (Interlocked.Exchange(ref _closed, 1) != 0)
+        var wasClosed = Interlocked.Exchange(ref _closed, 1) != 0;
+        if (wasClosed)
             return false;
         _table.Close();
         _admission.Dispose();

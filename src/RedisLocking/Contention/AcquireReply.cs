@@ -3,10 +3,16 @@ using StackExchange.Redis;
 namespace RedisLocking.Contention;
 
 /// <summary>Represents the reply of <c>ask.lua</c> or <c>acquire.lua</c>.</summary>
+/// <param name="Status">The outcome of the call.</param>
+/// <param name="Number">The first fencing token if the lock was granted. Otherwise, the holder's remaining TTL in milliseconds, or 0 if unknown.</param>
+/// <param name="WaitersAhead">The number of queue entries ahead of the caller's entry.</param>
+/// <param name="HasOtherPermitCount">Whether another provider uses a different number of permits for the semaphore.</param>
 internal readonly record struct AcquireReply(AcquireStatus Status, long Number, int WaitersAhead, bool HasOtherPermitCount)
 {
     private const int MillisecondBits = 28;
     private const int StatusBits = 2;
+    private const int QueuedNotSubscribedCode = 1;
+    private const int QueuedCode = 2;
 
     // acquire.lua inverts this bit if another provider uses a different number of permits.
     private const long OtherPermitCount = 1L << 62;
@@ -15,6 +21,10 @@ internal readonly record struct AcquireReply(AcquireStatus Status, long Number, 
     public int Tokens { get; init; } = 1;
 
     /// <summary>Parses the reply of <c>acquire.lua</c>, which is a single number.</summary>
+    /// <remarks>
+    /// A positive reply is a fencing token. Any other reply is the negation of three packed fields. Starting at the lowest bit, they're the holder's
+    /// TTL in milliseconds, a status code, and the number of waiters ahead.
+    /// </remarks>
     public static AcquireReply From(long reply)
     {
         var hasOtherPermitCount = (reply < 0) != ((reply & OtherPermitCount) != 0);
@@ -22,17 +32,22 @@ internal readonly record struct AcquireReply(AcquireStatus Status, long Number, 
             reply ^= OtherPermitCount;
         if (reply > 0)
             return new AcquireReply(AcquireStatus.Granted, reply, WaitersAhead: 0, hasOtherPermitCount);
+
         var milliseconds = -reply & ((1L << MillisecondBits) - 1);
         var statusAndPosition = -reply >> MillisecondBits;
         var status = (statusAndPosition & ((1 << StatusBits) - 1)) switch
         {
-            1 => AcquireStatus.QueuedNotSubscribed,
-            2 => AcquireStatus.Queued,
+            QueuedNotSubscribedCode => AcquireStatus.QueuedNotSubscribed,
+            QueuedCode => AcquireStatus.Queued,
             _ => AcquireStatus.Rejected,
         };
         return new AcquireReply(status, milliseconds, (int)(statusAndPosition >> StatusBits), hasOtherPermitCount);
     }
 
+    /// <summary>
+    /// Parses the reply of <c>ask.lua</c>, which is an array of the status, <see cref="Number"/>, the number of reserved tokens or of waiters
+    /// ahead, and optionally a flag for a different number of permits.
+    /// </summary>
     public static AcquireReply From(RedisResult reply)
     {
         var parts = (RedisResult[])reply!;

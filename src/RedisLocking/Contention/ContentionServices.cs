@@ -61,6 +61,7 @@ internal sealed class ContentionServices
     public void Sweep(ILockStore store, LockKeys keys, string leaseId) =>
         _sweeper.Sweep(leaseId, () => MinHolds.IsUnconfirmed(leaseId) ? Task.FromResult(false) : store.LeaveAsync(keys, leaseId));
 
+    /// <summary>Removes an ID from a lock and its queue. If the call fails, the sweeper retries it in the background.</summary>
     public async Task LeaveAsync(ILockStore store, LockKeys keys, string leaseId)
     {
         // A late message or reply about the acquisition can arrive after the release. Removing the ID would then cut a MinHold short.
@@ -95,7 +96,8 @@ internal sealed class ContentionServices
 
     private void OnLeaveCompleted()
     {
-        if (Interlocked.Decrement(ref _pendingLeaves) == 0)
+        var remaining = Interlocked.Decrement(ref _pendingLeaves);
+        if (remaining == 0)
             _leavesCompleted.TrySetResult();
     }
 }

@@ -13,6 +13,10 @@ internal readonly record struct ExtendReply(long Token, int Count, bool OthersWa
     /// <summary>Gets whether each additional ID in the request is still held. Null if there are no such IDs, or if the lease itself isn't held.</summary>
     public bool[]? AreOtherIdsHeld { get; init; }
 
+    /// <summary>
+    /// Parses the reply, which is an array of the first token (negated if another process is waiting), the number of tokens, and one flag for each
+    /// additional ID.
+    /// </summary>
     public static ExtendReply From(RedisResult reply)
     {
         var parts = (long[])reply!;

@@ -9,6 +9,7 @@ internal sealed class KeepAliveCall(LockCoordinator coordinator, string id, Time
 
     public override string Id => id;
 
+    /// <summary>Gets the lease ID, followed by an exclamation mark if the script should also publish a probe message.</summary>
     public override string Argument => withProbe ? id + "!" : id;
 
     public override void OnReply(long reply) => coordinator.HandleKeepAliveReply(id, sent, KeepAliveReply.From(reply));

@@ -6,12 +6,24 @@ namespace RedisLocking.Contention;
 /// <param name="IsSubscribed">Whether the server has this process's subscription.</param>
 internal readonly record struct KeepAliveReply(TimeSpan HolderTtl, bool WillBeNotified, bool IsSubscribed)
 {
+    // The two lowest bits of a reply are flags, and the remaining bits are the holder's TTL in milliseconds.
+    private const long SubscribedFlag = 1;
+    private const long NotifiedFlag = 2;
+    private const int FlagBits = 2;
+
+    // The TTL that the script reports for a key that doesn't expire.
     private const long NoExpiration = (1 << 28) - 1;
 
     /// <summary>Gets whether <see cref="HolderTtl"/> is an actual TTL. It isn't if the key was made persistent manually.</summary>
     public bool HasExpiration => HolderTtl.TotalMilliseconds < NoExpiration;
 
     /// <summary>Parses a reply. Returns null if the coordinator must poll.</summary>
-    public static KeepAliveReply? From(long reply) =>
-        reply > 0 ? new KeepAliveReply(TimeSpan.FromMilliseconds(reply >> 2), WillBeNotified: (reply & 2) != 0, IsSubscribed: (reply & 1) != 0) : null;
+    public static KeepAliveReply? From(long reply)
+    {
+        if (reply <= 0)
+            return null;
+
+        var holderTtl = TimeSpan.FromMilliseconds(reply >> FlagBits);
+        return new KeepAliveReply(holderTtl, WillBeNotified: (reply & NotifiedFlag) != 0, IsSubscribed: (reply & SubscribedFlag) != 0);
+    }
 }

@@ -60,7 +60,9 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
         }
         catch (StoreFailure failure) when (failure.MayHaveRun)
         {
-            token = kind.Store.CanRecoverLostReplies ? await RecoverLostReplyAsync(kind, call, terms.Ttl).ConfigureAwait(false) : 0;
+            token = 0;
+            if (kind.Store.CanRecoverLostReplies)
+                token = await RecoverLostReplyAsync(kind, call, terms.Ttl).ConfigureAwait(false);
             if (token == 0)
             {
                 sweeper.Sweep(call.Id, () => DeleteAsync(kind, keys, call.Id, call.Id, terms.Ttl));
@@ -91,7 +93,9 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     {
         var token = await kind.Scripts.DetachAsync(
             keys, leaseId, idBeforeToken, kind.DetachedSuffix, ttl, host.Clock.Now + kind.Store.OperationDeadline).ConfigureAwait(false);
-        return token != 0 && await kind.Store.LeaveAsync(keys, GetDetachedId(kind, idBeforeToken, token)).ConfigureAwait(false);
+        if (token == 0)
+            return false;
+        return await kind.Store.LeaveAsync(keys, GetDetachedId(kind, idBeforeToken, token)).ConfigureAwait(false);
     }
 
     private static string GetDetachedId(ScriptedKind kind, string idBeforeToken, long token) =>

@@ -6,6 +6,7 @@ namespace RedisLocking.Contention;
 /// <summary>Replaces a lock entry with another lease in Redis. The script is idempotent: a retry reports the outcome of the first run.</summary>
 internal static class LeaseReplacement
 {
+    /// <summary>Runs the script that replaces the entry, and retries it until the timeout if its reply is lost.</summary>
     /// <param name="entry">The entry to replace. During the replacement, a rejected renewal doesn't indicate a loss.</param>
     /// <param name="run">Runs the script, which returns the fencing token of the new lease, or 0 if Redis no longer has the entry.</param>
     /// <param name="timeout">The maximum time to retry.</param>
@@ -32,8 +33,10 @@ internal static class LeaseReplacement
             catch (StoreFailure failure)
             {
                 mayHaveRun |= failure.MayHaveRun;
-                if (failure.MayHaveRun && clock.Now < deadline - ScriptRunner.MinAttemptTime)
+                var shouldRetry = failure.MayHaveRun && clock.Now < deadline - ScriptRunner.MinAttemptTime;
+                if (shouldRetry)
                     continue;
+
                 if (mayHaveRun)
                     sweep();
                 entry.EndReplacement(mayHaveRun);

@@ -34,7 +34,8 @@ internal partial class LockCoordinator : ILockEntryOwner
         {
             _id = leaseId;
             MoveTo_NeedsGate(Stage.Held);
-            _entry = entry = new LockEntry(this, leaseId, _terms, deadline);
+            entry = new LockEntry(this, leaseId, _terms, deadline);
+            _entry = entry;
             lease = NewLease_NeedsGate(entry, token, Now);
         }
 
@@ -66,6 +67,7 @@ internal partial class LockCoordinator : ILockEntryOwner
             }
             else if (!TryPass_NeedsGate(entry, now, out step))
             {
+                // No local waiter can have the entry next, so release it in Redis.
                 step = BeginRelease_NeedsGate(entry, result);
             }
             else if (_stage == Stage.FetchingTokens && (IsShared || !_turn.IsReleaseConfirmed))
@@ -84,6 +86,7 @@ internal partial class LockCoordinator : ILockEntryOwner
         Execute(step);
     }
 
+    /// <summary>Reports a successful release to the previous holder of an entry that has passed to a local waiter.</summary>
     private void ConfirmPass(LockEntry entry, TaskCompletionSource<bool> releaseResult)
     {
         Host.OnReleased(entry, wasHeld: true);
@@ -143,6 +146,7 @@ internal partial class LockCoordinator : ILockEntryOwner
     {
     }
 
+    /// <summary>Creates the lock entry after Redis has granted the lock to a call that was sent at <paramref name="sent"/>.</summary>
     private Step CreateEntry_NeedsGate(string id, TimeSpan sent, long token, int tokens, string? handoffKind)
     {
         var entry = new LockEntry(this, id, _terms, LeaseClock.Deadline(sent, InitialTtl)) { IsContended = handoffKind is not null };
@@ -176,19 +180,26 @@ internal partial class LockCoordinator : ILockEntryOwner
         var step = GiveToNext_NeedsGate(entry, handoffKind, now);
 
         // If no caller received the lock, don't report a conflict to the overdue waiters. They try again after the entry is released.
-        return step.Action == Step.StepAction.Give ? Reject_NeedsGate(step, TakeOverdue_NeedsGate(failure: null), failure: null) : step;
+        if (step.Action != Step.StepAction.Give)
+            return step;
+
+        var overdue = TakeOverdue_NeedsGate(failure: null);
+        return Reject_NeedsGate(step, overdue, failure: null);
     }
 
     protected Step Give_NeedsGate(LockEntry entry, Waiter waiter, FencingToken token, string? handoffKind, TimeSpan now)
     {
         MoveTo_NeedsGate(Stage.Held);
         _turn.CountGrant();
-        return Step.Give(entry, NewLease_NeedsGate(entry, token, now), waiter, handoffKind, TakePendingRelease_NeedsGate());
+        var lease = NewLease_NeedsGate(entry, token, now);
+        var releaseResult = TakePendingRelease_NeedsGate();
+        return Step.Give(entry, lease, waiter, handoffKind, releaseResult);
     }
 
     private RedisLease NewLease_NeedsGate(LockEntry entry, FencingToken token, TimeSpan now)
     {
-        var lease = _kind.CreateLease(entry, token, _tokenEstimator.CountLease());
+        var leaseIndex = _tokenEstimator.CountLease();
+        var lease = _kind.CreateLease(entry, token, leaseIndex);
         lease.GrantedAt = now;
         Host.CountUnreleased();
         return lease;
@@ -197,7 +208,8 @@ internal partial class LockCoordinator : ILockEntryOwner
     protected Step BeginRelease_NeedsGate(LockEntry entry, TaskCompletionSource<bool>? releaseResult)
     {
         MoveTo_NeedsGate(Stage.Releasing);
-        return Step.Release(entry, releaseResult ?? TakePendingRelease_NeedsGate());
+        releaseResult ??= TakePendingRelease_NeedsGate();
+        return Step.Release(entry, releaseResult);
     }
 
     /// <summary>Releases an entry that no caller in this process can use.</summary>

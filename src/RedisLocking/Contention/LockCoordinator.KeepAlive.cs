@@ -58,8 +58,11 @@ internal partial class LockCoordinator
     /// <summary>Ensures that a reply will arrive, by sending a keep-alive or a poll unless a call is already pending.</summary>
     public Step EnsurePendingCall_NeedsGate() => HasPendingCall ? Step.None : KeepAliveOrPoll_NeedsGate();
 
-    private Step KeepAliveOrPoll_NeedsGate() =>
-        _kind.Store.KeepAlives is not null && _queueEntry!.CanUseKeepAlive(_kind.Wake.MaxPollInterval) ? Step.KeepAlive(_id) : Step.Poll(_id, joins: false);
+    private Step KeepAliveOrPoll_NeedsGate()
+    {
+        var canUseKeepAlive = _kind.Store.KeepAlives is not null && _queueEntry!.CanUseKeepAlive(_kind.Wake.MaxPollInterval);
+        return canUseKeepAlive ? Step.KeepAlive(_id) : Step.Poll(_id, joins: false);
+    }
 
     private void SendKeepAlive(string id)
     {
@@ -71,6 +74,7 @@ internal partial class LockCoordinator
             _queueEntry!.OnSent(now);
         }
 
-        _kind.Store.KeepAlives!.Send(new KeepAliveCall(this, id, now, _kind.Wake.TryBeginProbe(now)));
+        var withProbe = _kind.Wake.TryBeginProbe(now);
+        _kind.Store.KeepAlives!.Send(new KeepAliveCall(this, id, now, withProbe));
     }
 }

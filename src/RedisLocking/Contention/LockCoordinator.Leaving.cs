@@ -12,13 +12,23 @@ internal partial class LockCoordinator
 
     private AbandonedRequest? _abandonedRequest;
 
-    private Step LeaveIfUnused_NeedsGate() => Waiters.Count == 0 ? LeaveQueue_NeedsGate() : Step.None;
+    private Step LeaveIfUnused_NeedsGate()
+    {
+        if (Waiters.Count != 0)
+            return Step.None;
+        return LeaveQueue_NeedsGate();
+    }
 
     /// <summary>Leaves the queue because no local caller is waiting. A pending attempt or a held lock is left to complete normally.</summary>
     protected Step LeaveQueue_NeedsGate()
     {
         // An upgrade is rejected while a previous upgrade is still in the queue, so later callers must wait for its removal too.
-        var needsCleanup = _stage == Stage.Waiting ? _pendingJoins > 0 || _kind.LeavesIfUnused : _stage is Stage.Attempting or Stage.Acknowledging;
+        var needsCleanup = _stage switch
+        {
+            Stage.Waiting => _pendingJoins > 0 || _kind.LeavesIfUnused,
+            Stage.Attempting or Stage.Acknowledging => true,
+            _ => false,
+        };
         if (needsCleanup)
             Abandon_NeedsGate();
         if (_stage != Stage.Waiting)
@@ -48,7 +58,8 @@ internal partial class LockCoordinator
         {
             leave ??= abandonedRequest.LastLeave;
             abandonedRequest.LastLeave = leave;
-            if (!abandonedRequest.HasNewCaller && (_stage != Stage.Removed || _pendingJoins > 0))
+            var isCleanedUp = _stage == Stage.Removed && _pendingJoins == 0;
+            if (!abandonedRequest.HasNewCaller && !isCleanedUp)
                 return;
             if (_abandonedRequest == abandonedRequest)
                 _abandonedRequest = null;
@@ -58,6 +69,7 @@ internal partial class LockCoordinator
         abandonedRequest.TrySetResult();
     }
 
+    /// <summary>Represents a request whose callers have stopped waiting. Its task completes when the request is cleaned up or has a new caller.</summary>
     private sealed class AbandonedRequest : TaskCompletionSource
     {
         public Task LastLeave { get; set; } = Task.CompletedTask;

@@ -55,9 +55,11 @@ internal partial class LockCoordinator
     private Step FailAttempt_NeedsGate(StoreFailure failure)
     {
         _entry = null;
-        if (CanWaitOut_NeedsGate(failure) && Waiters.Any(static waiter => !waiter.IsLastAttempt))
+        var keepsWaiting = CanWaitOut_NeedsGate(failure) && Waiters.Any(static waiter => !waiter.IsLastAttempt);
+        if (keepsWaiting)
         {
-            CreateQueueEntry_NeedsGate(inFront: false).JoinMayBeLate = failure.MayHaveRun;
+            var queueEntry = CreateQueueEntry_NeedsGate(inFront: false);
+            queueEntry.JoinMayBeLate = failure.MayHaveRun;
             return HandleOutage_NeedsGate(failure);
         }
 
@@ -71,16 +73,26 @@ internal partial class LockCoordinator
     private Step HandleOutage_NeedsGate(StoreFailure failure)
     {
         if (!CanWaitOut_NeedsGate(failure))
-            return FailWaiters_NeedsGate(failure, LeaveQueue_NeedsGate());
+        {
+            var leave = LeaveQueue_NeedsGate();
+            return FailWaiters_NeedsGate(failure, leave);
+        }
 
         _outage = new Outage(_outage?.Since ?? Now, failure);
         _queueEntry!.ScheduleRetry(Now);
         var failed = TakeOverdue_NeedsGate(failure);
-        return LeaveIfUnused_NeedsGate() with { RejectedWaiters = failed, Failure = failure };
+        var step = LeaveIfUnused_NeedsGate();
+        return step with { RejectedWaiters = failed, Failure = failure };
     }
 
-    protected bool CanWaitOut_NeedsGate(StoreFailure failure) => _kind.CanWaitOut(failure, (Now - _outage?.Since) ?? TimeSpan.Zero);
+    /// <summary>Returns whether callers that have time left keep waiting after <paramref name="failure"/>.</summary>
+    protected bool CanWaitOut_NeedsGate(StoreFailure failure)
+    {
+        var outageDuration = Now - _outage?.Since;
+        return _kind.CanWaitOut(failure, outageDuration ?? TimeSpan.Zero);
+    }
 
+    /// <summary>Represents a period in which the coordinator's calls fail.</summary>
     /// <param name="Since">
     /// The time at which the first call failed. The send time isn't used, because this process might have been paused since then.
     /// </param>

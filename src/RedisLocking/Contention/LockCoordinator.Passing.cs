@@ -31,7 +31,11 @@ internal partial class LockCoordinator
         // A request that is already in flight might be too old to confirm this release, so an unconfirmed release sends its own.
         MoveTo_NeedsGate(Stage.FetchingTokens);
         if (!_turn.IsReleaseConfirmed || !entry.Tokens.HasPendingRequest)
-            step = Step.FetchTokens(entry, BeginTokenRequest_NeedsGate(entry));
+        {
+            var tokenCount = BeginTokenRequest_NeedsGate(entry);
+            step = Step.FetchTokens(entry, tokenCount);
+        }
+
         return true;
     }
 
@@ -58,12 +62,17 @@ internal partial class LockCoordinator
             return ReleaseUnused_NeedsGate(entry);
 
         Waiters.Remove(next);
-        var step = Give_NeedsGate(entry, next, entry.Tokens.Take(), handoffKind, now);
+        var token = entry.Tokens.Take();
+        var step = Give_NeedsGate(entry, next, token, handoffKind, now);
 
         // If hold times are short, fetch the tokens for the next callers while the first one holds the lock.
-        var needsFetch = _turn.NeedsReplyAt(now) || (handoffKind != LockResults.Local && _tokenEstimator.PassedOnInLastTurn && entry.Tokens.Remaining == 0);
-        if (needsFetch && Waiters.Count > 0 && !entry.Tokens.HasPendingRequest && !entry.IsPinned)
-            return step with { Tokens = BeginTokenRequest_NeedsGate(entry) };
-        return step;
+        var expectsToNeedTokens = handoffKind != LockResults.Local && _tokenEstimator.PassedOnInLastTurn && entry.Tokens.Remaining == 0;
+        var needsReply = _turn.NeedsReplyAt(now) || expectsToNeedTokens;
+        var shouldFetch = needsReply && Waiters.Count > 0 && !entry.Tokens.HasPendingRequest && !entry.IsPinned;
+        if (!shouldFetch)
+            return step;
+
+        var tokenCount = BeginTokenRequest_NeedsGate(entry);
+        return step with { Tokens = tokenCount };
     }
 }

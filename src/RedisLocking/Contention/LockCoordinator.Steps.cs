@@ -73,20 +73,24 @@ internal partial class LockCoordinator
 
         Step step;
         lock (_stripe.Gate)
-        {
-            if (entry.IsOver)
-                step = FailLateGrant_NeedsGate();
-            else if (failure is null)
-                step = AcceptGrant_NeedsGate(entry, handoffKind);
-            else if (failure.IsPermanent)
-                step = FailWaiters_NeedsGate(failure, ReleaseUnused_NeedsGate(entry));
-            else
-                step = FailAttempt_NeedsGate(failure);
-        }
-
+            step = ApplyAcknowledgment_NeedsGate(entry, handoffKind, failure);
         Execute(step);
     }
 
+    private Step ApplyAcknowledgment_NeedsGate(LockEntry entry, string? handoffKind, StoreFailure? failure)
+    {
+        if (entry.IsOver)
+            return FailLateGrant_NeedsGate();
+        if (failure is null)
+            return AcceptGrant_NeedsGate(entry, handoffKind);
+        if (!failure.IsPermanent)
+            return FailAttempt_NeedsGate(failure);
+
+        var release = ReleaseUnused_NeedsGate(entry);
+        return FailWaiters_NeedsGate(failure, release);
+    }
+
+    /// <summary>Runs the step that a transition has returned. The gate must not be held.</summary>
     public virtual void Execute(Step step)
     {
         AssertGate(isHeld: false);
@@ -141,15 +145,15 @@ internal partial class LockCoordinator
 
         // Complete the waits last. If a caller disposes the provider as soon as its wait completes, the provider then waits for the
         // calls that were sent above.
-        if (step.RejectedWaiters is { } ended)
-            CompleteWaiters(ended, step);
+        if (step.RejectedWaiters is { } rejected)
+            CompleteWaiters(rejected, step);
     }
 
-    private void CompleteWaiters(List<Waiter> ended, Step step)
+    private void CompleteWaiters(List<Waiter> rejected, Step step)
     {
         if (step.Failure is { } failure)
             Host.Logger.AcquireUnavailable(Keys.Name, failure.Message);
-        foreach (var waiter in ended)
+        foreach (var waiter in rejected)
         {
             if (step.Failure is { } cause)
                 waiter.Fail(CreateUnavailableException(Name, cause));
@@ -159,7 +163,10 @@ internal partial class LockCoordinator
     }
 
     /// <summary>Creates the exception that a caller receives for a store failure.</summary>
-    public static LockUnavailableException CreateUnavailableException(LockName name, StoreFailure failure) => failure.LockProblem is { } problem
-        ? new LockUnavailableException(name, $"Lock '{name}' {problem}.", failure) { IsOtherKind = failure.IsOtherKind }
-        : new LockUnavailableException(name, $"Lock '{name}' could not be acquired, and it is unknown whether it is free: {failure.Message}.", failure);
+    public static LockUnavailableException CreateUnavailableException(LockName name, StoreFailure failure)
+    {
+        if (failure.LockProblem is { } problem)
+            return new LockUnavailableException(name, $"Lock '{name}' {problem}.", failure) { IsOtherKind = failure.IsOtherKind };
+        return new LockUnavailableException(name, $"Lock '{name}' could not be acquired, and it is unknown whether it is free: {failure.Message}.", failure);
+    }
 }

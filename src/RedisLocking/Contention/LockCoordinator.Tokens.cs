@@ -17,6 +17,7 @@ internal partial class LockCoordinator
         return _tokenEstimator.Estimate(expectedWaiters);
     }
 
+    /// <summary>Records that a token request is about to be sent, and returns the number of tokens to request.</summary>
     private int BeginTokenRequest_NeedsGate(LockEntry entry)
     {
         // If the budget expired before the block was used up, hold times are long, and a larger block would be wasted too.
@@ -50,12 +51,18 @@ internal partial class LockCoordinator
         if (mayPass && !isReady && entry.Tokens.HasPendingRequest)
             return Step.None; // Wait for the reply to the other pending request.
 
-        var step = mayPass && isReady ? GiveToNext_NeedsGate(entry, LockResults.Local, now) : BeginRelease_NeedsGate(entry, releaseResult: null);
+        Step step;
+        if (mayPass && isReady)
+            step = GiveToNext_NeedsGate(entry, LockResults.Local, now);
+        else
+            step = BeginRelease_NeedsGate(entry, releaseResult: null);
 
         // If the entry is lost, the lock might be free, so let the next attempt decide the outcome for the waiters that have timed out.
         if (!isHeld && failure is null)
             return step;
-        return Reject_NeedsGate(step, TakeOverdue_NeedsGate(failure), failure);
+
+        var overdue = TakeOverdue_NeedsGate(failure);
+        return Reject_NeedsGate(step, overdue, failure);
     }
 
     private void RecordExtension_NeedsGate(LockEntry entry, ExtendReply reply, TimeSpan sent, TimeSpan now)

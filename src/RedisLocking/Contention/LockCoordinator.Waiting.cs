@@ -120,15 +120,16 @@ internal partial class LockCoordinator : IWakeable
             if (_entry?.Id == id)
                 return;
 
+            var isAbsentFromRedis = reply.Status is AcquireStatus.NotInQueue or AcquireStatus.Rejected;
             if (IsWaitingWithId_NeedsGate(id))
             {
-                removed = reply.Status is AcquireStatus.NotInQueue or AcquireStatus.Rejected ? _queueEntry : null;
+                removed = isAbsentFromRedis ? _queueEntry : null;
                 step = ApplyPollReply_NeedsGate(id, joins, sent, reply);
             }
             else
             {
                 // The poll might have reached Redis after the ID was abandoned. If the ID is now in the queue or holds the lock, remove it.
-                step = reply.Status is AcquireStatus.NotInQueue or AcquireStatus.Rejected ? Step.None : Step.Leave(id);
+                step = isAbsentFromRedis ? Step.None : Step.Leave(id);
             }
         }
 
@@ -142,7 +143,8 @@ internal partial class LockCoordinator : IWakeable
             _kind.Wake.OnSubscribed();
         if (reply.HasOtherPermitCount)
             _kind.OnPermitCountMismatch(Name);
-        if (joins && reply.Status is AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed)
+        var hasJoinedQueue = joins && reply.Status is AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed;
+        if (hasJoinedQueue)
             Host.Metrics.RecordQueueLength(Kind, LockResults.Remote, reply.WaitersAhead);
         Execute(step);
     }
@@ -165,8 +167,10 @@ internal partial class LockCoordinator : IWakeable
                 _holderExpiresAt = Now + TimeSpan.FromMilliseconds(reply.Number);
                 _kind.Wake.Remove(id);
                 Retire_NeedsGate();
-                return Step.None with { RejectedWaiters = Waiters.RemoveAll(static _ => true), ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
+                var rejected = Waiters.RemoveAll(static _ => true);
+                return Step.None with { RejectedWaiters = rejected, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
             default:
+                // The ID is no longer in the queue, so join again with a new ID.
                 _kind.Wake.Remove(id);
                 return JoinQueue_NeedsGate(inFront: _queueEntry.RejoinsInFront);
         }
@@ -177,7 +181,8 @@ internal partial class LockCoordinator : IWakeable
         _holderExpiresAt = Now + holderTtl;
         _outage = null;
         var rejected = TakeOverdue_NeedsGate(failure: null);
-        return Reject_NeedsGate(LeaveIfUnused_NeedsGate(), rejected, failure: null);
+        var step = LeaveIfUnused_NeedsGate();
+        return Reject_NeedsGate(step, rejected, failure: null);
     }
 
     private bool IsWaitingWithId_NeedsGate(string id) => _stage == Stage.Waiting && _id == id;

@@ -19,6 +19,10 @@ namespace RedisLocking.Contention;
 /// from the <see cref="LockTable"/> and never reused. This file contains the acquire attempts, timeouts and cancellations. Each of the other files
 /// contains one further part, and starts with a summary.
 /// </para>
+/// <para>
+/// A waiter is <em>overdue</em> if it accepts only the result of the call in progress (<see cref="Waiter.IsLastAttempt"/>), because it has timed out
+/// or doesn't wait at all.
+/// </para>
 /// <para>The following invariants apply:</para>
 /// <list type="bullet">
 /// <item>Each transition (<c>…_NeedsGate</c>) runs under the stripe's gate and returns a <see cref="Step"/>, which runs after the gate is released.</item>
@@ -43,7 +47,10 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     private TimeSpan _holderExpiresAt;
 
     private Turn _turn;
+
+    /// <summary>Indicates whether another process is waiting for the lock, according to the last token request.</summary>
     private bool _othersWait;
+
     private bool _hadBlockedCaller;
 
     public LockCoordinator(LockKind kind, LockTable.Stripe stripe, LockKeys keys, LeaseTerms terms)
@@ -113,6 +120,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     /// <summary>Returns whether the coordinator is for the specified lock type. A name can be used for only one lock type at a time.</summary>
     public bool IsFor(LockKind kind) => kind == _kind;
 
+    /// <summary>Verifies that the coordinator is for the specified lock type.</summary>
     /// <exception cref="LockUnavailableException">The coordinator is for a different lock type.</exception>
     public void ThrowIfNotFor(LockKind kind)
     {
@@ -126,24 +134,30 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         waiter.Enter_NeedsGate(this, terms, isLastAttempt);
         _hadBlockedCaller |= BlockedThread.Current is not null;
         _abandonedRequest?.HasNewCaller = true;
-        var step = _stage != Stage.Attempting || Waiters.Count > 0 ? Step.CountWaiter(Waiters.Count) : Step.None;
+        var hasToQueue = _stage != Stage.Attempting || Waiters.Count > 0;
+        var step = hasToQueue ? Step.CountWaiter(Waiters.Count) : Step.None;
         Waiters.Add(waiter);
         return step;
     }
 
     /// <summary>Returns the first step of a new coordinator, after its first waiter has joined.</summary>
-    public Step Start_NeedsGate() => IsShared || Waiters.First!.IsLastAttempt ? Step.Attempt() : JoinQueue_NeedsGate();
+    public Step Start_NeedsGate()
+    {
+        if (IsShared || Waiters.First!.IsLastAttempt)
+            return Step.Attempt();
+        return JoinQueue_NeedsGate();
+    }
 
     private void Attempt()
     {
         _sentAt = Now;
         _reservedTokens = EstimateTokenCount();
-        var first = FirstAttempt;
+        var firstAttempt = FirstAttempt;
         FirstAttempt = null;
-        if (first is null)
+        if (firstAttempt is null)
             _kind.Store.Acquires.Send(this);
         else
-            first.Send(this);
+            firstAttempt.Send(this);
     }
 
     // Opening the connection can take longer than a short TTL, so the lease is measured from the time at which the call is actually sent.
@@ -177,9 +191,10 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         Step step;
         lock (_stripe.Gate)
         {
-            step = reply.Status == AcquireStatus.Granted
-                ? CreateEntry_NeedsGate(_id, _sentAt, reply.Number, _reservedTokens, handoffKind: null)
-                : HandleConflict_NeedsGate(Now + TimeSpan.FromMilliseconds(reply.Number));
+            if (reply.Status == AcquireStatus.Granted)
+                step = CreateEntry_NeedsGate(_id, _sentAt, reply.Number, _reservedTokens, handoffKind: null);
+            else
+                step = HandleConflict_NeedsGate(Now + TimeSpan.FromMilliseconds(reply.Number));
         }
 
         Execute(step);
@@ -210,7 +225,8 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             else
             {
                 Waiters.Remove(waiter);
-                step = Reject_NeedsGate(LeaveIfUnused_NeedsGate(), [waiter], Failure);
+                var leave = LeaveIfUnused_NeedsGate();
+                step = Reject_NeedsGate(leave, [waiter], Failure);
             }
         }
 
@@ -229,8 +245,8 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     }
 
     /// <summary>Adds waiters to a step, which completes them with <paramref name="failure"/>, or with a conflict if it's null.</summary>
-    public Step Reject_NeedsGate(Step step, List<Waiter>? ended, StoreFailure? failure) =>
-        step with { RejectedWaiters = ended, Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
+    public Step Reject_NeedsGate(Step step, List<Waiter>? rejected, StoreFailure? failure) =>
+        step with { RejectedWaiters = rejected, Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
 
     public void Cancel(Waiter waiter, CancellationToken cancellation)
     {
@@ -243,7 +259,11 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     {
         Step step;
         lock (_stripe.Gate)
-            step = FailWaiters_NeedsGate(failure, LeaveQueue_NeedsGate());
+        {
+            var leave = LeaveQueue_NeedsGate();
+            step = FailWaiters_NeedsGate(failure, leave);
+        }
+
         Execute(step);
     }
 
@@ -274,10 +294,15 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         _outage = null;
         _holderExpiresAt = holderExpiresAt;
         var rejected = TakeOverdue_NeedsGate(failure: null);
-        var next = Waiters.Count > 0 ? JoinQueue_NeedsGate() : Retire_NeedsGate();
+        Step next;
+        if (Waiters.Count > 0)
+            next = JoinQueue_NeedsGate();
+        else
+            next = Retire_NeedsGate();
         return Reject_NeedsGate(next, rejected, failure: null);
     }
 
+    /// <summary>Requests the lock for the next waiter, or retires the coordinator if there's none.</summary>
     private Step ContinueOrRetire_NeedsGate()
     {
         if (Waiters.First is not { } next)
@@ -291,6 +316,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         return Step.Attempt();
     }
 
+    /// <summary>Removes the coordinator from the lock table permanently.</summary>
     private Step Retire_NeedsGate()
     {
         MoveTo_NeedsGate(Stage.Removed);
@@ -299,7 +325,11 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         return Step.None;
     }
 
-    private Step FailWaiters_NeedsGate(StoreFailure failure, Step step) => step with { RejectedWaiters = TakeFailed_NeedsGate(failure), Failure = failure };
+    private Step FailWaiters_NeedsGate(StoreFailure failure, Step step)
+    {
+        var failed = TakeFailed_NeedsGate(failure);
+        return step with { RejectedWaiters = failed, Failure = failure };
+    }
 
     /// <summary>Removes and returns the waiters that don't wait for another call. Called when a call has completed or failed.</summary>
     protected virtual List<Waiter>? TakeOverdue_NeedsGate(StoreFailure? failure) => Waiters.RemoveAll(static waiter => waiter.IsLastAttempt);

@@ -127,8 +127,14 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     public abstract Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl);
 
     /// <summary>Returns when the MinHold of a lease elapses, or null if the lease has none or it's known to have elapsed.</summary>
-    public virtual MinHoldEnd? FindMinHoldEnd(RedisLease lease) =>
-        lease.MinHoldStartedAt + lease.MinHold is { } end && end > Host.Clock.Now ? new MinHoldEnd(end) : null;
+    public virtual MinHoldEnd? FindMinHoldEnd(RedisLease lease)
+    {
+        if (lease.MinHold is not { } minHold)
+            return null;
+
+        var endsAt = lease.MinHoldStartedAt + minHold;
+        return endsAt > Host.Clock.Now ? new MinHoldEnd(endsAt) : null;
+    }
 
     /// <inheritdoc cref="MinHoldReleases.ReleaseAsync"/>
     public Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd end) => services.MinHolds.ReleaseAsync(store, keys, leaseId, end);

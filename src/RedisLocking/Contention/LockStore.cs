@@ -9,6 +9,14 @@ namespace RedisLocking.Contention;
 /// <summary>Runs the scripts for a family of lock types on one Redis server or Cluster. Failed calls throw <see cref="StoreFailure"/>.</summary>
 internal sealed class LockStore : ILockStore
 {
+    // The values of the argument that specifies whether ask.lua adds the ID to the queue.
+    private const int PollOnly = 0;
+    private const int JoinAtBack = 1;
+    private const int JoinAtFront = 2;
+
+    // An acquire script that doesn't use the queue takes only the TTL and the token count.
+    private const int ArgumentCountWithoutQueue = 2;
+
     private readonly ScriptRunner _runner;
     private readonly LockScripts _scripts;
     private readonly RedisValue _handoffWindow = LeaseClock.Milliseconds(WaitTimes.HandoffWindow);
@@ -33,7 +41,7 @@ internal sealed class LockStore : ILockStore
         _session = session is { } key ? [key] : [];
         OperationDeadline = operationDeadline;
 
-        var takesQueue = scripts.AcquireArgumentCount > 2;
+        var takesQueue = scripts.AcquireArgumentCount > ArgumentCountWithoutQueue;
         var acquire = new BatchedScript(scripts.Acquire, TakesToken: true, TakesQueue: takesQueue, scripts.AcquireArgumentCount, FillAcquire)
         {
             Session = session,
@@ -73,10 +81,9 @@ internal sealed class LockStore : ILockStore
 
     public async Task<AcquireReply> PollAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false)
     {
-        // The script takes 0 to poll, 1 to join at the back, and 2 to join at the front.
-        var joinMode = 0;
+        var joinMode = PollOnly;
         if (joins)
-            joinMode = inFront ? 2 : 1;
+            joinMode = inFront ? JoinAtFront : JoinAtBack;
 
         var reply = await _runner.RunAsync(
             _scripts.Poll,
@@ -86,43 +93,59 @@ internal sealed class LockStore : ILockStore
         return AcquireReply.From(reply);
     }
 
-    public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null) =>
-        ExtendReply.From(await _runner.RunAsync(
-            _scripts.Extend, cluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster)],
-            [leaseId, LeaseClock.Milliseconds(ttl), tokens, .. otherIds ?? []], deadline).ConfigureAwait(false));
+    public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null)
+    {
+        var reply = await _runner.RunAsync(
+            _scripts.Extend,
+            cluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster)],
+            [leaseId, LeaseClock.Milliseconds(ttl), tokens, .. otherIds ?? []],
+            deadline).ConfigureAwait(false);
+        return ExtendReply.From(reply);
+    }
 
-    public async Task<bool> LeaveAsync(LockKeys keys, string leaseId) =>
-        (long)await RunOnLockAsync(_scripts.Leave, keys, [leaseId, _handoffWindow, _channels]).ConfigureAwait(false) == 1;
+    public async Task<bool> LeaveAsync(LockKeys keys, string leaseId)
+    {
+        var reply = await RunOnLockAsync(_scripts.Leave, keys, [leaseId, _handoffWindow, _channels]).ConfigureAwait(false);
+        return (long)reply == 1;
+    }
 
     public async Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd end)
     {
         var remaining = end.GetMaxRemainingMilliseconds(_runner.Clock.Now);
         RedisValue[] arguments = [leaseId, _handoffWindow, _channels, LeaseIdText.Released(leaseId), remaining, end.Token];
-        return (long)await RunOnLockAsync(_scripts.ReleaseWithMinHold, keys, arguments).ConfigureAwait(false) == 1;
+        var reply = await RunOnLockAsync(_scripts.ReleaseWithMinHold, keys, arguments).ConfigureAwait(false);
+        return (long)reply == 1;
     }
 
     /// <summary>
     /// Converts a lease to a detached lease. Returns its fencing token, or 0 if Redis no longer has the lease. The call is idempotent: a retry
     /// reports the outcome of the first run.
     /// </summary>
-    public async Task<long> DetachAsync(LockKeys keys, string leaseId, string idBeforeToken, string kind, TimeSpan ttl, TimeSpan deadline) =>
-        (long)await RunAsync(
+    public async Task<long> DetachAsync(LockKeys keys, string leaseId, string idBeforeToken, string kind, TimeSpan ttl, TimeSpan deadline)
+    {
+        var reply = await RunAsync(
             _scripts.Detach,
             cluster => _scripts.TakesLeader
                 ? [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster), keys.Leader]
                 : [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster)],
             [leaseId, idBeforeToken, kind, LeaseClock.Milliseconds(ttl), _channels],
             deadline).ConfigureAwait(false);
+        return (long)reply;
+    }
 
     /// <summary>Returns the remaining TTL of a lease in milliseconds, or a negative value if Redis no longer has the lease.</summary>
-    public async Task<long> CheckAsync(LockKeys keys, string leaseId) =>
-        (long)await RunAsync(_scripts.Check, _ => [keys.LockBytes], [leaseId]).ConfigureAwait(false);
+    public async Task<long> CheckAsync(LockKeys keys, string leaseId)
+    {
+        var reply = await RunAsync(_scripts.Check, _ => [keys.LockBytes], [leaseId]).ConfigureAwait(false);
+        return (long)reply;
+    }
 
     /// <summary>Force-releases the lock. The header of <c>force.lua</c> describes the reply.</summary>
     public async Task<RedisResult[]> ForceAsync(LockKeys keys, int maxHolders, string leaseId, long serverDeadline, TimeSpan deadline)
     {
         RedisValue[] arguments = [_handoffWindow, _channels, _runner.Keys.ForcedChannel, maxHolders, _runner.Connection.Database, leaseId, serverDeadline];
-        return (RedisResult[])(await RunOnLockAsync(_scripts.Force, keys, arguments, deadline).ConfigureAwait(false))!;
+        var reply = await RunOnLockAsync(_scripts.Force, keys, arguments, deadline).ConfigureAwait(false);
+        return (RedisResult[])reply!;
     }
 
     /// <summary>Runs a script that is specific to a lock type. The deadline defaults to <see cref="OperationDeadline"/> from now.</summary>
@@ -139,7 +162,7 @@ internal sealed class LockStore : ILockStore
     {
         arguments[0] = terms.Milliseconds;
         arguments[1] = terms.Tokens;
-        if (_scripts.AcquireArgumentCount <= 2)
+        if (_scripts.AcquireArgumentCount <= ArgumentCountWithoutQueue)
             return;
 
         arguments[2] = _handoffWindow;

@@ -47,7 +47,9 @@ internal sealed partial class LockTable
         public PermitQueue GetOrAddQueue_NeedsGate(LockKind kind, LockKeys keys)
         {
             var key = PermitQueue.Key.Create(kind, keys.Name);
-            return CollectionsMarshal.GetValueRefOrAddDefault(Queues, key, out _) ??= new PermitQueue(this, keys, key);
+            ref var queue = ref CollectionsMarshal.GetValueRefOrAddDefault(Queues, key, out _);
+            queue ??= new PermitQueue(this, keys, key);
+            return queue;
         }
 
         public void Remove_NeedsGate(PermitQueue.Key queue)
@@ -59,8 +61,14 @@ internal sealed partial class LockTable
         /// <summary>
         /// Returns a task that completes when the stripe has no coordinators or queues left. Call this method after the last one was added.
         /// </summary>
-        public Task WaitUntilEmptyAsync_NeedsGate() =>
-            IsEmpty ? Task.CompletedTask : (_emptied ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        public Task WaitUntilEmptyAsync_NeedsGate()
+        {
+            if (IsEmpty)
+                return Task.CompletedTask;
+
+            _emptied ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _emptied.Task;
+        }
 
         private void SignalIfEmpty_NeedsGate()
         {

@@ -232,12 +232,17 @@ internal sealed partial class LockTable
     {
         // A caller that doesn't wait gets a separate coordinator, because only Redis knows whether a permit is available.
         if (kind.HasPermitQueue && !isLastAttempt)
-            return stripe.GetOrAddQueue_NeedsGate(kind, keys).Join_NeedsGate(waiter, kind, terms, out coordinator);
+        {
+            var queue = stripe.GetOrAddQueue_NeedsGate(kind, keys);
+            return queue.Join_NeedsGate(waiter, kind, terms, out coordinator);
+        }
 
-        var isNew = coordinator is null;
-        coordinator ??= stripe.Add_NeedsGate(new LockCoordinator(kind, stripe, keys, terms));
-        var joined = coordinator.Join_NeedsGate(waiter, terms, isLastAttempt);
-        return isNew ? coordinator.Start_NeedsGate() : joined;
+        if (coordinator is not null)
+            return coordinator.Join_NeedsGate(waiter, terms, isLastAttempt);
+
+        coordinator = stripe.Add_NeedsGate(new LockCoordinator(kind, stripe, keys, terms));
+        coordinator.Join_NeedsGate(waiter, terms, isLastAttempt);
+        return coordinator.Start_NeedsGate();
     }
 
     private Stripe GetStripe(LockName name) => _stripes[name.GetHashCode() & (_stripes.Length - 1)];

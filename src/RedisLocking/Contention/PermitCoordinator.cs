@@ -117,7 +117,12 @@ internal sealed class PermitCoordinator : LockCoordinator
     }
 
     /// <summary>Leaves the queue in Redis, or releases an idle entry. An acquisition that is waiting for replicas is released after that wait.</summary>
-    public Step Withdraw_NeedsGate() => IsIdle ? BeginRelease_NeedsGate(GetEntry_NeedsGate()!, releaseResult: null) : LeaveQueue_NeedsGate();
+    public Step Withdraw_NeedsGate()
+    {
+        if (IsIdle)
+            return BeginRelease_NeedsGate(GetEntry_NeedsGate()!, releaseResult: null);
+        return LeaveQueue_NeedsGate();
+    }
 
     public override void Execute(Step step)
     {
@@ -151,15 +156,17 @@ internal sealed class PermitCoordinator : LockCoordinator
             return false;
 
         var queue = Stripe.FindQueue_NeedsGate(LockKind, Name);
-        return queue is not null && queue.TryPass_NeedsGate(this, LockKind, entry.LeaseTerms, now, out step);
+        if (queue is null)
+            return false;
+        return queue.TryPass_NeedsGate(this, LockKind, entry.LeaseTerms, now, out step);
     }
 
     protected override Step ApplyFetchedTokens_NeedsGate(LockEntry entry, ExtendReply reply, TimeSpan sent, StoreFailure? failure)
     {
         if (reply.IsHeld)
             entry.OnExtended(sent);
-        var ended = _queue.OnFetched_NeedsGate(this, reply, failure, sent, Now);
-        return Reject_NeedsGate(Step.None, ended, failure);
+        var rejected = _queue.OnFetched_NeedsGate(this, reply, failure, sent, Now);
+        return Reject_NeedsGate(Step.None, rejected, failure);
     }
 
     protected override void OnTurnEnding_NeedsGate()
@@ -168,10 +175,19 @@ internal sealed class PermitCoordinator : LockCoordinator
             _queue.OnLost_NeedsGate(this);
     }
 
-    protected override List<Waiter>? TakeOverdue_NeedsGate(StoreFailure? failure) => Group is null ? null : _queue.TakeOverdue_NeedsGate(this, failure);
+    protected override List<Waiter>? TakeOverdue_NeedsGate(StoreFailure? failure)
+    {
+        if (Group is null)
+            return null;
+        return _queue.TakeOverdue_NeedsGate(this, failure);
+    }
 
-    protected override List<Waiter>? TakeFailed_NeedsGate(StoreFailure failure) =>
-        Group is null ? null : _queue.OnFailed_NeedsGate(this, failure, CanWaitOut_NeedsGate(failure));
+    protected override List<Waiter>? TakeFailed_NeedsGate(StoreFailure failure)
+    {
+        if (Group is null)
+            return null;
+        return _queue.OnFailed_NeedsGate(this, failure, CanWaitOut_NeedsGate(failure));
+    }
 
     private bool MayPassAt(TimeSpan now) => Turn.MayPassAt(now) && CurrentStage == Stage.Held && HasTimeLeftAt(now) && !GetEntry_NeedsGate()!.IsPinned;
 }

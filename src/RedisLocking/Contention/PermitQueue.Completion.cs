@@ -11,7 +11,7 @@ internal sealed partial class PermitQueue
 {
     private bool _hasOverdue;
 
-    /// <summary>Whether a coordinator was withdrawn while an overdue waiter might have been waiting for its reply.</summary>
+    /// <summary>Indicates whether a coordinator was withdrawn while an overdue waiter might have been waiting for its reply.</summary>
     private bool _needsReplacementCall;
 
     public void TimeOut(WaiterGroup group, Waiter waiter)
@@ -74,7 +74,8 @@ internal sealed partial class PermitQueue
             if (_groups.First?.Value is not { } first)
                 return;
             coordinator = CoordinatorFor(first);
-            step = coordinator.Reject_NeedsGate(Step.None, TakeAll_NeedsGate(), failure);
+            var rejected = TakeAll_NeedsGate();
+            step = coordinator.Reject_NeedsGate(Step.None, rejected, failure);
         }
 
         coordinator.Execute(step);
@@ -87,7 +88,9 @@ internal sealed partial class PermitQueue
     public List<Waiter>? OnFailed_NeedsGate(PermitCoordinator coordinator, StoreFailure failure, bool canWaitOut)
     {
         Drop_NeedsGate(coordinator);
-        return canWaitOut ? TakeOverdue_NeedsGate(replied: null, failure) : TakeAll_NeedsGate();
+        if (canWaitOut)
+            return TakeOverdue_NeedsGate(replied: null, failure);
+        return TakeAll_NeedsGate();
     }
 
     /// <summary>
@@ -96,7 +99,7 @@ internal sealed partial class PermitQueue
     /// </summary>
     public List<Waiter>? TakeOverdue_NeedsGate(PermitCoordinator? replied, StoreFailure? failure)
     {
-        List<Waiter>? ended = null;
+        List<Waiter>? rejected = null;
         if (_hasOverdue)
         {
             if (failure is null)
@@ -106,24 +109,28 @@ internal sealed partial class PermitQueue
             {
                 var group = node.Value;
                 node = node.Next;
-                TakeOverdue_NeedsGate(group, candidate: failure is null ? group.Coordinators.First : null, replied, ref ended);
+                TakeOverdue_NeedsGate(group, candidate: failure is null ? group.Coordinators.First : null, replied, ref rejected);
             }
         }
 
         Reconcile_NeedsGate();
-        return ended;
+        return rejected;
     }
 
     private void TakeOverdue_NeedsGate(
-        WaiterGroup group, LinkedListNode<PermitCoordinator>? candidate, PermitCoordinator? replied, ref List<Waiter>? ended)
+        WaiterGroup group, LinkedListNode<PermitCoordinator>? candidate, PermitCoordinator? replied, ref List<Waiter>? rejected)
     {
         // Redis serves queue entries in order, so the nth waiter can still be served only if none of the first n entries is known to be waiting.
         var waiter = group.Waiters.First;
-        for (; candidate is not null && candidate.Value != replied && candidate.Value.NeedsReply_NeedsGate(out var poll); candidate = candidate.Next)
+        while (candidate is not null && candidate.Value != replied)
         {
+            if (!candidate.Value.NeedsReply_NeedsGate(out var poll))
+                break;
+
             AddStep_NeedsGate(candidate.Value, poll);
             _hasOverdue |= waiter!.IsLastAttempt;
             waiter = waiter.Next;
+            candidate = candidate.Next;
         }
 
         while (waiter is not null)
@@ -132,7 +139,8 @@ internal sealed partial class PermitQueue
             if (waiter.IsLastAttempt)
             {
                 Remove_NeedsGate(group, waiter);
-                (ended ??= []).Add(waiter);
+                rejected ??= [];
+                rejected.Add(waiter);
             }
 
             waiter = next;
@@ -153,14 +161,14 @@ internal sealed partial class PermitQueue
 
     private List<Waiter> TakeAll_NeedsGate()
     {
-        var ended = new List<Waiter>(_waiterCount);
+        var rejected = new List<Waiter>(_waiterCount);
         while (_groups.First?.Value is { Waiters.First: { } waiter } group)
         {
             Remove_NeedsGate(group, waiter);
-            ended.Add(waiter);
+            rejected.Add(waiter);
         }
 
         Reconcile_NeedsGate();
-        return ended;
+        return rejected;
     }
 }

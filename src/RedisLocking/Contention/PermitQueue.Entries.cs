@@ -9,6 +9,7 @@ internal sealed partial class PermitQueue
 {
     /// <summary>The first group that has fewer coordinators than waiters.</summary>
     private LinkedListNode<WaiterGroup>? _firstUncovered;
+
     private int _writerQueueEntries;
     private int _otherQueueEntries;
 
@@ -19,6 +20,7 @@ internal sealed partial class PermitQueue
     /// <summary>Returns the coordinator that will be the first to find out whether the group's waiters can acquire the lock.</summary>
     private PermitCoordinator CoordinatorFor(WaiterGroup group)
     {
+        // A group without a coordinator waits behind the first group that has one.
         for (var other = _groups.First; group.Coordinators.Count == 0; other = other.Next)
             group = other!.Value;
         return group.Coordinators.First!.Value;
@@ -26,8 +28,12 @@ internal sealed partial class PermitQueue
 
     private void AddQueueEntries_NeedsGate()
     {
-        while (SkipCovered_NeedsGate() is { } group && HasRoomFor(group))
+        while (true)
         {
+            var group = SkipCovered_NeedsGate();
+            if (group is null || !HasRoomFor(group))
+                return;
+
             var coordinator = AddQueueEntry_NeedsGate(group, inFront: false, out var join);
             AddStep_NeedsGate(coordinator, join);
         }
@@ -42,13 +48,18 @@ internal sealed partial class PermitQueue
     /// </param>
     private void AddFollowers_NeedsGate(bool inFront)
     {
-        while (_writerQueueEntries == 0 && SkipCovered_NeedsGate() is { Kind.IsReader: true } group)
+        while (_writerQueueEntries == 0)
         {
+            var group = SkipCovered_NeedsGate();
+            if (group is null || !group.Kind.IsReader)
+                return;
+
             var coordinator = AddQueueEntry_NeedsGate(group, inFront, out var join);
             AddStep_NeedsGate(coordinator, join);
         }
     }
 
+    /// <summary>Advances to the first group that has fewer coordinators than waiters, and returns it, or null if there's none.</summary>
     private WaiterGroup? SkipCovered_NeedsGate()
     {
         while (_firstUncovered is { Value.IsCovered: true })
@@ -87,7 +98,8 @@ internal sealed partial class PermitQueue
     private void Withdraw_NeedsGate(PermitCoordinator coordinator)
     {
         Detach_NeedsGate(coordinator);
-        AddStep_NeedsGate(coordinator, coordinator.Withdraw_NeedsGate());
+        var step = coordinator.Withdraw_NeedsGate();
+        AddStep_NeedsGate(coordinator, step);
     }
 
     private void Detach_NeedsGate(PermitCoordinator coordinator)

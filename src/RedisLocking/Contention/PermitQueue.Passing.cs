@@ -22,7 +22,7 @@ internal sealed partial class PermitQueue
     private PermitTokens _tokens;
     private int _idleCount;
 
-    /// <summary>Whether an entry that is in use needs a reply from Redis before it can pass to another waiter.</summary>
+    /// <summary>Indicates whether an entry that is in use needs a reply from Redis before it can pass to another waiter.</summary>
     private bool _needsReply;
 
     /// <summary>Gets whether a token request is in flight.</summary>
@@ -33,13 +33,14 @@ internal sealed partial class PermitQueue
     {
         var group = coordinator.Group!;
         Detach_NeedsGate(coordinator);
-        var canUseFirstToken = group.NextArrival <= coordinator.LatestArrival && _tokens.TryUse(coordinator.FirstToken);
-        var step = canUseFirstToken ? Give_NeedsGate(coordinator, group, coordinator.FirstToken, now) : GiveOrBecomeIdle_NeedsGate(coordinator, group, now);
+        var step = GiveWithFirstToken_NeedsGate(coordinator, group, now);
 
         // A follower doesn't admit more followers, because a continuous stream of readers would starve a writer in another process.
         if (group.Kind.IsReader && !coordinator.IsFollower)
             AddFollowers_NeedsGate(inFront: hasWaited);
-        return step with { RejectedWaiters = TakeOverdue_NeedsGate(replied: null, failure: null) };
+
+        var overdue = TakeOverdue_NeedsGate(replied: null, failure: null);
+        return step with { RejectedWaiters = overdue };
     }
 
     /// <summary>Passes a released entry to the first group of waiters. Returns false if it must be released in Redis instead.</summary>
@@ -80,10 +81,11 @@ internal sealed partial class PermitQueue
             {
                 Drop_NeedsGate(coordinator);
             }
-            else if (coordinator.IsConfirmed && _tokens.TryTake(coordinator.FirstToken, group.NextArrival, out var token))
+            else if (TryTakeToken_NeedsGate(coordinator, group, out var token))
             {
                 Detach_NeedsGate(coordinator);
-                AddStep_NeedsGate(coordinator, Give_NeedsGate(coordinator, group, token, now));
+                var step = Give_NeedsGate(coordinator, group, token, now);
+                AddStep_NeedsGate(coordinator, step);
             }
             else if (coordinator.HasPendingRelease)
             {
@@ -108,14 +110,36 @@ internal sealed partial class PermitQueue
             Drop_NeedsGate(coordinator);
     }
 
+    /// <summary>Takes a reserved fencing token for the group's first waiter, if the entry is confirmed and a valid token is available.</summary>
+    private bool TryTakeToken_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, out long token)
+    {
+        token = 0;
+        if (!coordinator.IsConfirmed)
+            return false;
+        return _tokens.TryTake(coordinator.FirstToken, group.NextArrival, out token);
+    }
+
+    /// <summary>Gives a new entry to the group's first waiter with the fencing token of its acquisition, or with a reserved one if that's invalid.</summary>
+    private Step GiveWithFirstToken_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, TimeSpan now)
+    {
+        var canUseFirstToken = false;
+        if (group.NextArrival <= coordinator.LatestArrival)
+            canUseFirstToken = _tokens.TryUse(coordinator.FirstToken);
+
+        if (canUseFirstToken)
+            return Give_NeedsGate(coordinator, group, coordinator.FirstToken, now);
+        return GiveOrBecomeIdle_NeedsGate(coordinator, group, now);
+    }
+
     private Step GiveOrBecomeIdle_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, TimeSpan now)
     {
-        if (coordinator.IsConfirmed && _tokens.TryTake(coordinator.FirstToken, group.NextArrival, out var token))
+        if (TryTakeToken_NeedsGate(coordinator, group, out var token))
             return Give_NeedsGate(coordinator, group, token, now);
 
         coordinator.BecomeIdle_NeedsGate(group);
         group.Coordinators.AddFirst(coordinator.Node);
-        (_passing ??= []).Add(coordinator);
+        _passing ??= [];
+        _passing.Add(coordinator);
         _idleCount++;
         Trim_NeedsGate(group);
         return Step.None;
@@ -130,7 +154,8 @@ internal sealed partial class PermitQueue
         if (waiters > 1 && coordinator.NeedsReplyAt(now))
         {
             _needsReply = true;
-            (_passing ??= []).Add(coordinator);
+            _passing ??= [];
+            _passing.Add(coordinator);
         }
 
         return step;
@@ -142,9 +167,11 @@ internal sealed partial class PermitQueue
         _needsReply = false;
         if (!isNeeded || _tokens.HasPendingRequest)
             return;
+
         _passing!.RemoveWhere(static coordinator => !coordinator.CanRequestTokens);
         if (_passing.MinBy(static coordinator => coordinator.FirstToken) is not { } source)
             return;
+
         var wanted = _tokens.BeginRequest(source.FirstToken, _arrivals, _waiterCount, source.IsExclusive);
         var now = source.Host.Clock.Now;
         _othersInRequest = [.. _passing.Where(other => other != source && other.NeedsConfirmationAt(now))];

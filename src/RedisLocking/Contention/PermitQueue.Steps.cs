@@ -46,7 +46,9 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
         next = default;
         lock (stripe.Gate)
         {
-            if (_remainingSteps-- > 0)
+            var hasRemainingSteps = _remainingSteps > 0;
+            _remainingSteps--;
+            if (hasRemainingSteps)
                 return _steps!.TryDequeue(out next);
             _runningThreadId = NoThread;
             if (_steps!.Count == 0)
@@ -65,7 +67,9 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
     {
         if (step is { Action: Step.StepAction.None, Tokens: 0 })
             return;
-        (_steps ??= []).Enqueue((coordinator, step));
+
+        _steps ??= [];
+        _steps.Enqueue((coordinator, step));
         if (_runningThreadId == Environment.CurrentManagedThreadId)
             _remainingSteps++;
     }

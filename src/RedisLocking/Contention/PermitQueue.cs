@@ -38,12 +38,15 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
         }
 
         waiter.Enter_NeedsGate(group, terms, isLastAttempt: false);
-        waiter.Arrival = ++_arrivals;
+        _arrivals++;
+        waiter.Arrival = _arrivals;
         HadBlockedCaller |= BlockedThread.Current is not null;
         group.Waiters.Add(waiter);
         _waiterCount++;
         _firstUncovered ??= group.Node;
-        if (_firstUncovered != group.Node || !HasRoomFor(group))
+
+        var canAddQueueEntry = _firstUncovered == group.Node && HasRoomFor(group);
+        if (!canAddQueueEntry)
         {
             coordinator = CoordinatorFor(group);
             return Step.CountWaiter(waitersAhead: _waiterCount - 1);
@@ -83,7 +86,8 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
     // A provider that is being disposed waits until the queue is removed, so the queue must remain until its steps have run.
     private void RemoveIfUnused_NeedsGate()
     {
-        if (_isRemoved || _waiterCount > 0 || HasSteps || _tokens.HasPendingRequest)
+        var isInUse = _waiterCount > 0 || HasSteps || _tokens.HasPendingRequest;
+        if (_isRemoved || isInUse)
             return;
         _isRemoved = true;
         stripe.Remove_NeedsGate(key);

@@ -38,9 +38,14 @@ internal struct PermitTokens
     public bool TryTake(long entryToken, long arrival, out long token)
     {
         token = _block.First + _used;
-        var fits = entryToken == _block.Source || (_block.Source < entryToken && entryToken < token);
-        if (_used == _block.Count || arrival > _block.LatestArrival || !fits || !TryUse(token))
+        var isExhausted = _used == _block.Count;
+        var isValidForWaiter = arrival <= _block.LatestArrival;
+        var isValidForEntry = entryToken == _block.Source || (_block.Source < entryToken && entryToken < token);
+        if (isExhausted || !isValidForWaiter || !isValidForEntry)
             return false;
+        if (!TryUse(token))
+            return false;
+
         _used++;
         return true;
     }
@@ -72,6 +77,7 @@ internal struct PermitTokens
         _requested = default;
     }
 
+    /// <summary>Represents a range of consecutive fencing tokens that one request reserves.</summary>
     /// <param name="First">The first token. While the request is pending, the last token that was used before it was sent.</param>
     /// <param name="Count">The number of tokens.</param>
     /// <param name="Source">The fencing token of the lock entry that reserved the block.</param>

@@ -51,8 +51,14 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
     /// preferred, because it preserves the queue order among the holders. Tokens follow the clock, so a token that is older by a handoff window or
     /// more might be from a previous primary and isn't used.
     /// </summary>
-    public long GetTokenInQueueOrder(long polledToken) =>
-        HandoffToken is { } handoffToken && polledToken - handoffToken < WaitTimes.HandoffWindow.TotalMicroseconds ? handoffToken : polledToken;
+    public long GetTokenInQueueOrder(long polledToken)
+    {
+        if (HandoffToken is not { } handoffToken)
+            return polledToken;
+
+        var isRecent = polledToken - handoffToken < WaitTimes.HandoffWindow.TotalMicroseconds;
+        return isRecent ? handoffToken : polledToken;
+    }
 
     /// <summary>Returns whether the last reply is older than it would be if the entry polled at the base interval.</summary>
     public bool IsOutdatedAt(TimeSpan now) => _interval > WaitTimes.PollInterval && now - _repliedAt > WaitTimes.PollInterval;
@@ -103,13 +109,18 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
         var next = seen + _interval;
         if (_interval > WaitTimes.HandoffWindow)
             next -= TimeSpan.FromTicks(next.Ticks % WaitTimes.PollInterval.Ticks);
-        ScheduleAfterReply(sent, now, Min(Max(next, now + WaitTimes.PollInterval), seen + reply.HolderTtl));
+
+        // Wait for at least the base interval, unless the holder's lease expires sooner.
+        next = Max(next, now + WaitTimes.PollInterval);
+        var holderExpiresAt = seen + reply.HolderTtl;
+        ScheduleAfterReply(sent, now, Min(next, holderExpiresAt));
     }
 
     /// <summary>Ensures that the next call is sent within <paramref name="delay"/>, because the lock might be free by then.</summary>
     public void PollWithin(TimeSpan now, TimeSpan delay)
     {
-        if (_pollBy > now && _pollBy <= now + Max(delay, WaitTimes.PollInterval))
+        var isAlreadyDueSoon = _pollBy > now && _pollBy <= now + Max(delay, WaitTimes.PollInterval);
+        if (isAlreadyDueSoon)
             return;
         _pollBy = now + delay;
         if (!HasPendingCall && _pollBy < _dueAt)

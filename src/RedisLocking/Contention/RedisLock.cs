@@ -54,10 +54,13 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         failure.InnerException is StoreFailure inner && kind.CanWaitOut(inner, outage: TimeSpan.Zero);
 
     // If no other code runs between the table and the caller, the waiter completes the async flow's entry itself, which saves an async frame.
-    protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        IsObserved || BelongsToSession || !PendingCleanup.IsCompleted
-            ? base.AcquireInFlowAsync(wait, onConflict, cancellationToken)
-            : table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken, FirstAttempt, addToFlow: this);
+    protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        var canAcquireDirectly = !IsObserved && !BelongsToSession && PendingCleanup.IsCompleted;
+        if (canAcquireDirectly)
+            return table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken, FirstAttempt, addToFlow: this);
+        return base.AcquireInFlowAsync(wait, onConflict, cancellationToken);
+    }
 
     protected override ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
         IsObserved ? AcquireWithTelemetryAsync(wait, onConflict, cancellationToken) : AcquireFromTableAsync(wait, onConflict, cancellationToken);
@@ -65,16 +68,20 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     protected override async ValueTask<LeaseHandle?> AcquireDetachedCoreAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         var budget = new WaitBudget(Host.Clock.Provider, wait);
-        if (kind is ScriptedKind { CanAcquireDetached: true } scripted && terms.MaxHold is null && PendingCleanup.IsCompleted && !table.HasCoordinator(Name))
+        if (kind is ScriptedKind { CanAcquireDetached: true } scripted && CanBypassTable())
         {
-            if (await TryAcquireFreeDetachedAsync(scripted, budget).ConfigureAwait(false) is { } detachment)
-                return await CreateHandleAsync(detachment, cancellationToken).ConfigureAwait(false);
+            var detachment = await TryAcquireFreeDetachedAsync(scripted, budget).ConfigureAwait(false);
+            if (detachment is { } acquired)
+                return await CreateHandleAsync(acquired, cancellationToken).ConfigureAwait(false);
             if (wait == TimeSpan.Zero)
                 return null;
         }
 
         return await base.AcquireDetachedCoreAsync(budget.Remaining, cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>Returns whether a detached lease can be requested directly: it has no maximum hold time, and this process isn't using the lock.</summary>
+    private bool CanBypassTable() => terms.MaxHold is null && PendingCleanup.IsCompleted && !table.HasCoordinator(Name);
 
     private ValueTask<ILockLease?> AcquireFromTableAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
@@ -91,12 +98,14 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     private async ValueTask<ILockLease?> AcquireDuringCleanupAsync(Task releases, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         // A caller that overtook its own release would briefly have two permits, which could cause a conflict for a concurrent caller.
-        if (kind.Permits > 1 && !Host.Background.WaitAsync(Name, CancellationToken.None).IsCompleted)
+        var isReleasingPermit = kind.Permits > 1 && !Host.Background.WaitAsync(Name, CancellationToken.None).IsCompleted;
+        if (isReleasingPermit)
             return await AcquireAfterCleanupAsync(wait, onConflict).ConfigureAwait(false);
 
         try
         {
-            if (await table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken).ConfigureAwait(false) is { } lease)
+            var lease = await table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken).ConfigureAwait(false);
+            if (lease is not null)
                 return lease;
         }
         catch (LockUnavailableException failure) when (failure.IsOtherKind)
@@ -105,7 +114,8 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         }
         catch (LockConflictException conflict) when (conflict is not LockDeadlockException)
         {
-            if (await AcquireAfterCleanupAsync(TimeSpan.Zero, OnConflict.ReturnNull).ConfigureAwait(false) is { } lease)
+            var lease = await AcquireAfterCleanupAsync(TimeSpan.Zero, OnConflict.ReturnNull).ConfigureAwait(false);
+            if (lease is not null)
                 return lease;
             throw;
         }
@@ -159,7 +169,9 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     {
         if (!cancellationToken.IsCancellationRequested)
             return HandleText.Write([detachment.Grant]);
-        await kind.LeaveAsync(keys, detachment.Lease.LeaseId).ConfigureAwait(false); // A normal release would leave the lock held for its MinHold.
+
+        // Remove the ID instead of releasing the lease, because a release would leave the lock held for its MinHold.
+        await kind.LeaveAsync(keys, detachment.Lease.LeaseId).ConfigureAwait(false);
         throw new OperationCanceledException(cancellationToken);
     }
 

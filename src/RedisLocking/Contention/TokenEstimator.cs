@@ -5,9 +5,10 @@ namespace RedisLocking.Contention;
 /// </summary>
 internal struct TokenEstimator
 {
-    // A turn of 2 ms uses fewer tokens than the maximum. Fetching tokens during a turn costs a round trip, and separates callers that follow each
-    // other through multiple locks. However, the counter can be only a limited number of tokens ahead of the clock, and all locks share that
-    // allowance (Scripting/token.lua). The estimate is therefore the previous turn's count, and it grows only slowly if that was too few.
+    // Reserving too few tokens costs an extra round trip during the turn, which also separates callers that acquire the same locks in sequence.
+    // Reserving too many is costly too: the counter can be only a limited number of tokens ahead of the clock, and all locks share that allowance
+    // (Scripting/token.lua). The estimate is therefore the previous turn's count, and it grows only slowly if that was too few. MaxTokens is more
+    // than a turn of 2 ms uses.
     private const int MaxTokens = 2048;
     private const int MaxExtraTokens = 256;
 

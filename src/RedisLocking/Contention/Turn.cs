@@ -9,7 +9,7 @@ namespace RedisLocking.Contention;
 /// </remarks>
 internal struct Turn
 {
-    // A handoff to another process takes two round trips, so with enough local callers, handoffs take a ninth of the time.
+    // The maximum length of a turn. A handoff to another process takes two round trips, so with enough local callers, handoffs take 2 of every 18.
     private const int MaxRoundTrips = 16;
 
     private TimeSpan _budgetEndsAt;
@@ -64,6 +64,7 @@ internal struct Turn
         }
     }
 
+    /// <summary>Records that one of the turn's callers has received the entry.</summary>
     public void CountGrant() => _remainingCallers = Math.Max(_remainingCallers - 1, 0);
 
     public void OnReleased(TimeSpan now) => _releasedAt = now;
@@ -71,6 +72,7 @@ internal struct Turn
     /// <summary>Expires the budget, so that the next caller receives the entry only after another reply.</summary>
     public void EndBudget() => _budgetEndsAt = TimeSpan.MinValue;
 
+    /// <summary>Expires both the budget and the turn.</summary>
     public void End()
     {
         _budgetEndsAt = TimeSpan.MinValue;

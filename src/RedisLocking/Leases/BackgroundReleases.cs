@@ -14,7 +14,11 @@ internal sealed class BackgroundReleases(ILogger logger) : PendingCleanups
     /// <summary>
     /// Tracks the release of a lease. Returns whether the holder can continue without waiting, which is true unless too many releases are pending.
     /// </summary>
-    public bool Add(RedisLease lease, Task<bool> release) => Add(lease.Name, release, lease) <= MaxPending;
+    public bool Add(RedisLease lease, Task<bool> release)
+    {
+        var pendingCount = Add(lease.Name, release, lease);
+        return pendingCount <= MaxPending;
+    }
 
     protected override void OnCompleted(Task call, RedisLease lease)
     {

@@ -35,10 +35,11 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
         }
         catch (TimeoutException)
         {
-            // The span gets no link.
+            // The link is optional, so a slow reply must not delay the caller any further.
         }
     }
 
+    /// <summary>Stores the trace context of the holder's span. Does nothing unless the span is recorded.</summary>
     public void Store(LockKeys keys, Activity? activity)
     {
         if (activity is { Recorded: true, Id: { } id })

@@ -27,6 +27,7 @@ internal static class LeaseClock
     /// </summary>
     public static long Milliseconds(TimeSpan ttl) => (ttl.Ticks + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond;
 
+    /// <summary>Returns the time until which a lease is valid, if the command that set its TTL was sent at <paramref name="sent"/>.</summary>
     public static TimeSpan Deadline(TimeSpan sent, TimeSpan ttl) => sent + ttl - Margin(ttl);
 
     /// <summary>
@@ -36,10 +37,11 @@ internal static class LeaseClock
     public static TimeSpan RenewalDue(TimeSpan sent, TimeSpan ttl)
     {
         var due = sent + (ttl / 3);
-        return TimeSpan.FromTicks(due.Ticks - (due.Ticks % (ttl.Ticks / RenewalBucketsPerTtl)));
+        var bucketTicks = ttl.Ticks / RenewalBucketsPerTtl;
+        return TimeSpan.FromTicks(due.Ticks - (due.Ticks % bucketTicks));
     }
 
-    /// <summary>Returns the delay before a failed renewal is retried.</summary>
+    /// <summary>Returns the delay before a failed renewal is retried, which is 1/30 of the TTL and at most 1 s.</summary>
     public static TimeSpan RetryAfter(TimeSpan ttl)
     {
         var delay = ttl / 30;

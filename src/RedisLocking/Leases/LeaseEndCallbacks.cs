@@ -24,7 +24,9 @@ internal sealed class LeaseEndCallbacks
 
     public void OnEnded(RedisLease lease, bool lost)
     {
-        if (_hasAny && _callbacks.TryRemove(lease, out var callbacks))
+        if (!_hasAny)
+            return;
+        if (_callbacks.TryRemove(lease, out var callbacks))
             callbacks(lease, lost);
     }
 }

@@ -158,7 +158,10 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     {
         try
         {
-            await Task.WhenAll(CloseAsync(), waitForCallsAsync(), Background.WaitForAllAsync()).WaitAsync(deadline, clock.Provider).ConfigureAwait(false);
+            var leasesReleased = CloseAsync();
+            var callsCompleted = waitForCallsAsync();
+            var backgroundReleasesCompleted = Background.WaitForAllAsync();
+            await Task.WhenAll(leasesReleased, callsCompleted, backgroundReleasesCompleted).WaitAsync(deadline, clock.Provider).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -190,7 +193,10 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
         foreach (var scheduled in due)
         {
             if (scheduled is LockEntry entry && entry.IsOverAt(now))
-                (expired ??= []).Add(entry);
+            {
+                expired ??= [];
+                expired.Add(entry);
+            }
         }
 
         if (expired is not null)
@@ -199,7 +205,8 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     private void CountReleased()
     {
-        if (Interlocked.Decrement(ref _unreleased) == 0 && _closing)
+        var remaining = Interlocked.Decrement(ref _unreleased);
+        if (remaining == 0 && _closing)
             _allReleased.TrySetResult();
     }
 }

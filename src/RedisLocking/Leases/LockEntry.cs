@@ -136,6 +136,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     /// <summary>Gets the TTL that the current deadline was calculated from.</summary>
     private TimeSpan EffectiveTtl => Session is { } session && LocalDeadline - session.Ttl < _usesSessionTtlUntil ? session.Ttl : Ttl;
 
+    /// <summary>Gets the time at which a loss must be signaled, so that all holders that depend on the lease are notified by the deadline.</summary>
     private TimeSpan SignalLossAt => LocalDeadline - (Lease?.TimeToSignal ?? TimeSpan.Zero);
 
     /// <summary>Gets the time at which the current lease reaches its maximum hold time.</summary>
@@ -163,7 +164,11 @@ internal sealed class LockEntry : BatchedCall, IScheduled
 
         // Renewals might have stopped because the previous lease reached its maximum hold time.
         if (isFirstLease || _terms.MaxHold is not null)
-            ScheduleNext(LeaseClock.RenewalDue(LocalDeadline + LeaseClock.Margin(EffectiveTtl) - EffectiveTtl, EffectiveTtl));
+        {
+            var ttlStartedAt = LocalDeadline + LeaseClock.Margin(EffectiveTtl) - EffectiveTtl;
+            ScheduleNext(LeaseClock.RenewalDue(ttlStartedAt, EffectiveTtl));
+        }
+
         if (HasEnded)
             lease.OnEntryLost();
     }
@@ -183,7 +188,8 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     {
         var sent = Host.Clock.Now;
         var ttl = GetRenewalTtl(sent);
-        if (!await _owner.PinAsync(this, ttl).ConfigureAwait(false))
+        var isHeld = await _owner.PinAsync(this, ttl).ConfigureAwait(false);
+        if (!isHeld)
         {
             Lose(LossCause.Rejected);
             Host.Metrics.RecordRenewal(Kind, LockResults.Refused);
@@ -199,7 +205,8 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     public bool End()
     {
         Host.Wheel.Cancel(this);
-        return (Interlocked.Or(ref _state, Ended) & Ended) == 0;
+        var previousState = Interlocked.Or(ref _state, Ended);
+        return (previousState & Ended) == 0;
     }
 
     /// <summary>
@@ -237,7 +244,8 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         if (cause is null && Session is { IsOver: true } session)
             cause = LossCause.FromNumber(session._loss) == LossCause.Shutdown ? LossCause.Shutdown : LossCause.Session;
         _loss = cause?.Number ?? 0;
-        if ((Interlocked.Or(ref _state, Ended) & Ended) != 0)
+        var previousState = Interlocked.Or(ref _state, Ended);
+        if ((previousState & Ended) != 0)
             return false;
         if (cause != LossCause.Shutdown)
             Interlocked.Or(ref _state, Lost);
@@ -277,7 +285,9 @@ internal sealed class LockEntry : BatchedCall, IScheduled
 
         LogOverTtlOnce(now);
         ScheduleNext(LocalDeadline);
-        if (HasReachedMaxHold || !TryBeginRenewal())
+        if (HasReachedMaxHold)
+            return;
+        if (!TryBeginRenewal())
             return;
 
         _renewalTtl = GetRenewalTtl(now);
@@ -345,7 +355,9 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         {
             var state = Volatile.Read(ref _state);
             var isFirst = (state & Renewing) == 0;
-            if (Interlocked.CompareExchange(ref _state, state | (isFirst ? Renewing : RenewalRequested), state) == state)
+            var newState = state | (isFirst ? Renewing : RenewalRequested);
+            var observedState = Interlocked.CompareExchange(ref _state, newState, state);
+            if (observedState == state)
                 return isFirst;
         }
     }
@@ -354,7 +366,8 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     // the send time of this one.
     private void EndRenewal()
     {
-        if ((Interlocked.And(ref _state, ~(Renewing | RenewalRequested)) & RenewalRequested) != 0)
+        var previousState = Interlocked.And(ref _state, ~(Renewing | RenewalRequested));
+        if ((previousState & RenewalRequested) != 0)
             RenewSoon();
     }
 
@@ -381,10 +394,16 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     // Two calls that extend the entry can be in flight concurrently, so keep the later deadline.
     private void ExtendDeadline(TimeSpan deadline)
     {
-        long known;
-        do
-            known = Volatile.Read(ref _deadline);
-        while (deadline.Ticks > known && Interlocked.CompareExchange(ref _deadline, deadline.Ticks, known) != known);
+        while (true)
+        {
+            var current = Volatile.Read(ref _deadline);
+            if (deadline.Ticks <= current)
+                return;
+
+            var observed = Interlocked.CompareExchange(ref _deadline, deadline.Ticks, current);
+            if (observed == current)
+                return;
+        }
     }
 
     private void ScheduleNext(TimeSpan due)
@@ -403,8 +422,11 @@ internal sealed class LockEntry : BatchedCall, IScheduled
 
     private void LogOverTtlOnce(TimeSpan now)
     {
-        if (_overTtlLogged || Session is not null || _lease is not { } lease || now - lease.GrantedAt < Ttl)
+        if (_overTtlLogged || Session is not null)
             return;
+        if (_lease is not { } lease || now - lease.GrantedAt < Ttl)
+            return;
+
         _overTtlLogged = true;
         Host.OnHeldOverTtl(lease, Ttl);
     }

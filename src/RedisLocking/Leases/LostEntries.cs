@@ -22,11 +22,19 @@ internal sealed class LostEntries
     /// <param name="cause">The reason for the loss, or null if the entries expired or their session is over.</param>
     public static LostEntries Signal(IEnumerable<LockEntry> entries, LossCause? cause)
     {
-        var ended = entries.Where(entry => entry.TryMarkLost(cause)).ToList();
-        var leases = ended.Select(entry => entry.Lease).OfType<RedisLease>();
-        return new LostEntries(ended, LockLease.SignalAll(leases, lost: true));
+        var lostEntries = new List<LockEntry>();
+        foreach (var entry in entries)
+        {
+            if (entry.TryMarkLost(cause))
+                lostEntries.Add(entry);
+        }
+
+        var leases = lostEntries.Select(entry => entry.Lease).OfType<RedisLease>();
+        var signaledLeases = LockLease.SignalAll(leases, lost: true);
+        return new LostEntries(lostEntries, signaledLeases);
     }
 
+    /// <summary>Logs and measures the losses, and notifies the owners of the entries.</summary>
     public void Report()
     {
         foreach (var lease in _leases)

@@ -13,5 +13,9 @@ namespace RedisLocking.Leases;
 internal readonly record struct MinHoldEnd(TimeSpan Time, long Token = 0)
 {
     /// <summary>Returns an upper bound of the remaining time, in milliseconds. For a detached lease, only Redis knows how much time has passed.</summary>
-    public long GetMaxRemainingMilliseconds(TimeSpan now) => Math.Max(LeaseClock.Milliseconds(Token == 0 ? Time - now : Time), 0);
+    public long GetMaxRemainingMilliseconds(TimeSpan now)
+    {
+        var remaining = Token == 0 ? Time - now : Time;
+        return Math.Max(LeaseClock.Milliseconds(remaining), 0);
+    }
 }

@@ -12,7 +12,7 @@ internal class PendingCleanups
     private readonly Lock _gate = new();
 
     // For each lock, the number of pending calls and a task that completes when all of them have completed.
-    private readonly Dictionary<LockName, (int Count, Task? Ended)> _pending = [];
+    private readonly Dictionary<LockName, (int Count, Task? Completion)> _pending = [];
     private volatile int _count;
 
     /// <summary>Tracks a call, and returns the total number of pending calls.</summary>
@@ -24,8 +24,10 @@ internal class PendingCleanups
         lock (_gate)
         {
             ref var pending = ref CollectionsMarshal.GetValueRefOrAddDefault(_pending, name, out _);
-            pending = (pending.Count + 1, TrackAsync(name, call, lease, previous: pending.Ended));
-            return ++_count;
+            pending.Completion = TrackAsync(name, call, lease, previous: pending.Completion);
+            pending.Count++;
+            _count++;
+            return _count;
         }
     }
 
@@ -35,14 +37,14 @@ internal class PendingCleanups
         if (_count == 0)
             return Task.CompletedTask;
         lock (_gate)
-            return _pending.GetValueOrDefault(name).Ended?.WaitAsync(cancellationToken) ?? Task.CompletedTask;
+            return _pending.GetValueOrDefault(name).Completion?.WaitAsync(cancellationToken) ?? Task.CompletedTask;
     }
 
     /// <summary>Returns a task that completes when the currently pending calls for all locks have completed.</summary>
     public Task WaitForAllAsync()
     {
         lock (_gate)
-            return Task.WhenAll(_pending.Values.Select(static pending => pending.Ended!));
+            return Task.WhenAll(_pending.Values.Select(static pending => pending.Completion!));
     }
 
     /// <summary>Called when the release of a lease has completed, before the code that waits for it continues.</summary>

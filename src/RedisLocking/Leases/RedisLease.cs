@@ -9,7 +9,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Leases;
 
-/// <summary>Represents one holder's lease, which uses a <see cref="Entry"/> until it's released or lost.</summary>
+/// <summary>Represents one holder's lease, which uses a <see cref="LockEntry"/> until it's released or lost.</summary>
 internal class RedisLease : LockLease, IBackgroundReleasable
 {
     private readonly LockEntry _entry;
@@ -82,7 +82,8 @@ internal class RedisLease : LockLease, IBackgroundReleasable
         ThrowIfLost();
         try
         {
-            if (await _entry.PinAsync().ConfigureAwait(false))
+            var isHeld = await _entry.PinAsync().ConfigureAwait(false);
+            if (isHeld)
                 return;
         }
         catch (StoreFailure failure)

@@ -32,12 +32,12 @@ public static class RedisLeaseExtensions
         ArgumentNullException.ThrowIfNull(lease);
         ArgumentNullException.ThrowIfNull(transaction);
         RedisLease[] leases = [.. GetRedisLeases(lease)];
-        if (transaction is IDatabase { Database: var database } && Array.Find(leases, part => part.Database != database) is { } elsewhere)
+        if (transaction is IDatabase { Database: var database } && Array.Find(leases, part => part.Database != database) is { } mismatch)
         {
             var message = string.Create(
                 CultureInfo.InvariantCulture,
-                $"The lock '{elsewhere.Name}' is in the logical database {elsewhere.Database} of its server, and the transaction is in {database}. "
-                + $"Create it with GetDatabase({elsewhere.Database}).");
+                $"The lock '{mismatch.Name}' is in the logical database {mismatch.Database} of its server, and the transaction is in {database}. "
+                + $"Create it with GetDatabase({mismatch.Database}).");
             throw new ArgumentException(message, nameof(transaction));
         }
 

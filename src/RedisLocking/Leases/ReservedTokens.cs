@@ -36,5 +36,11 @@ internal struct ReservedTokens(long first, int count)
             _requested = 0;
     }
 
-    public FencingToken Take() => new(_first + _used++);
+    /// <summary>Returns the next token and marks it as used. <see cref="Remaining"/> must be greater than 0.</summary>
+    public FencingToken Take()
+    {
+        var token = _first + _used;
+        _used++;
+        return new FencingToken(token);
+    }
 }

@@ -42,9 +42,12 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
     public void Sweep(string leaseId, Func<Task<bool>> delete, Action? onEnd = null)
     {
         var operation = new SweepOperation(this, leaseId, delete, onEnd);
-        bool isAdded;
+        var isAdded = false;
         lock (_gate)
-            isAdded = _sweeping.Count < MaxIds && _sweeping.Add(operation);
+        {
+            if (_sweeping.Count < MaxIds)
+                isAdded = _sweeping.Add(operation);
+        }
 
         if (isAdded)
             operation.Start();
@@ -67,7 +70,13 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
     public ValueTask DisposeAsync() => new(DrainAsync(Task.CompletedTask));
 
     /// <summary>Makes a final attempt to delete the remaining IDs, and waits for <paramref name="others"/>, for at most one second in total.</summary>
-    public Task DrainAsync(Task others) => Task.WhenAny(Task.WhenAll(TryAllAsync(), others), Task.Delay(DrainTimeout, host.Clock.Provider));
+    public Task DrainAsync(Task others)
+    {
+        var finalAttempts = TryAllAsync();
+        var drained = Task.WhenAll(finalAttempts, others);
+        var timeout = Task.Delay(DrainTimeout, host.Clock.Provider);
+        return Task.WhenAny(drained, timeout);
+    }
 
     private Task<bool[]> TryAllAsync()
     {
@@ -111,7 +120,8 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
                 return true;
             try
             {
-                if (!await delete().ConfigureAwait(false))
+                var wasFound = await delete().ConfigureAwait(false);
+                if (!wasFound)
                     return false;
             }
             catch (StoreFailure)
@@ -136,7 +146,9 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
             var next = _startedAt + offset;
             var now = Host.Clock.Now;
             var isFinished = isDeleted || offset > MaxDuration;
-            var isRescheduled = !isFinished && Host.Wheel.Schedule(this, next > now ? next : now);
+            var isRescheduled = false;
+            if (!isFinished)
+                isRescheduled = Host.Wheel.Schedule(this, next > now ? next : now);
             if (!isRescheduled)
             {
                 sweeper.Remove(this);

@@ -19,8 +19,11 @@ internal class MutexKind(LockStore store, ContentionServices services, string id
     /// </summary>
     public override bool CanAcquireDetached => Acks is null && DetachedSuffix.Length == 0;
 
-    public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
-        (long)await Scripts.RunAsync(MutexScripts.Pin, _ => [keys.LockBytes], [leaseId, LeaseClock.Milliseconds(ttl)]).ConfigureAwait(false) == 1;
+    public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl)
+    {
+        var reply = await Scripts.RunAsync(MutexScripts.Pin, _ => [keys.LockBytes], [leaseId, LeaseClock.Milliseconds(ttl)]).ConfigureAwait(false);
+        return (long)reply == 1;
+    }
 
     public override Condition GetPinCondition(LockKeys keys, string leaseId) => Condition.StringEqual(keys.LockBytes, leaseId + Mark);
 }

@@ -16,15 +16,15 @@ internal static class MutexScripts
 
     private static LockScripts Load(TimeSpan? holdOff) => new(
         AcquireArgumentCount: 2,
-        RedisScript.LoadWithSingle(holdOff, "Mutexes/acquire.lua", "Mutexes/acquire-single.lua"),
-        RedisScript.LoadWithSingle(holdOff, "Mutexes/release.lua", "Mutexes/release-single.lua").AsDeleteIfEqual(),
-        RedisScript.Load("Mutexes/renew.lua"),
-        RedisScript.Load("Mutexes/extend.lua"),
-        RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua"),
-        RedisScript.Load("Mutexes/stay.lua"),
-        RedisScript.LoadGranting(holdOff, "Mutexes/leave.lua"),
-        RedisScript.LoadGranting(holdOff, "Mutexes/leave.lua", "Mutexes/minhold.lua"),
-        RedisScript.Load("Mutexes/detach.lua"),
-        RedisScript.Load("Mutexes/check.lua"),
-        RedisScript.LoadGranting(holdOff, "Mutexes/force.lua"));
+        Acquire: RedisScript.LoadWithSingle(holdOff, "Mutexes/acquire.lua", "Mutexes/acquire-single.lua"),
+        Release: RedisScript.LoadWithSingle(holdOff, "Mutexes/release.lua", "Mutexes/release-single.lua").AsDeleteIfEqual(),
+        Renew: RedisScript.Load("Mutexes/renew.lua"),
+        Extend: RedisScript.Load("Mutexes/extend.lua"),
+        Poll: RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua"),
+        KeepAlive: RedisScript.Load("Mutexes/stay.lua"),
+        Leave: RedisScript.LoadGranting(holdOff, "Mutexes/leave.lua"),
+        ReleaseWithMinHold: RedisScript.LoadGranting(holdOff, "Mutexes/leave.lua", "Mutexes/minhold.lua"),
+        Detach: RedisScript.Load("Mutexes/detach.lua"),
+        Check: RedisScript.Load("Mutexes/check.lua"),
+        Force: RedisScript.LoadGranting(holdOff, "Mutexes/force.lua"));
 }

@@ -16,8 +16,12 @@ internal class PermitKind(string name, string idSuffix, LockStore store, Content
     public override bool HasPermitQueue => LocalPassBudget > TimeSpan.Zero;
 
     /// <summary>Checks whether Redis still has the lease, and renews it.</summary>
-    public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
-        (await Store.ExtendAsync(keys, leaseId, ttl, tokens: 1, Host.Clock.Now + Store.OperationDeadline).ConfigureAwait(false)).IsHeld;
+    public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl)
+    {
+        var deadline = Host.Clock.Now + Store.OperationDeadline;
+        var reply = await Store.ExtendAsync(keys, leaseId, ttl, tokens: 1, deadline).ConfigureAwait(false);
+        return reply.IsHeld;
+    }
 
     /// <summary>Returns whether the lease ID belongs to a reader-writer lock or a semaphore.</summary>
     public static bool IsPermitId(string leaseId) => KindSuffix.GetLockType(leaseId) is LockType.ReadWrite or LockType.Semaphore;

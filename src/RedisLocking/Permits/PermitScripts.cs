@@ -19,17 +19,17 @@ internal static class PermitScripts
 
     private static LockScripts Load(TimeSpan? holdOff) => new(
         AcquireArgumentCount: 6,
-        RedisScript.LoadWithSingle(holdOff, "Permits/acquire.lua", "Permits/acquire-single.lua"),
-        RedisScript.LoadWithSingle(holdOff, "Permits/release.lua", "Permits/release-single.lua"),
-        RedisScript.Load("Permits/renew.lua").Unflagged(),
-        RedisScript.Load("Permits/extend.lua"),
-        RedisScript.LoadGranting(holdOff, "Permits/ask.lua"),
-        RedisScript.Load("Permits/stay.lua"),
-        RedisScript.LoadGranting(holdOff, "Permits/leave.lua"),
-        RedisScript.LoadGranting(holdOff, "Permits/leave.lua", "Permits/minhold.lua"),
-        RedisScript.Load("Permits/detach.lua"),
-        RedisScript.Load("Permits/check.lua"),
-        RedisScript.LoadGranting(holdOff, "Permits/force.lua"));
+        Acquire: RedisScript.LoadWithSingle(holdOff, "Permits/acquire.lua", "Permits/acquire-single.lua"),
+        Release: RedisScript.LoadWithSingle(holdOff, "Permits/release.lua", "Permits/release-single.lua"),
+        Renew: RedisScript.Load("Permits/renew.lua").Unflagged(),
+        Extend: RedisScript.Load("Permits/extend.lua"),
+        Poll: RedisScript.LoadGranting(holdOff, "Permits/ask.lua"),
+        KeepAlive: RedisScript.Load("Permits/stay.lua"),
+        Leave: RedisScript.LoadGranting(holdOff, "Permits/leave.lua"),
+        ReleaseWithMinHold: RedisScript.LoadGranting(holdOff, "Permits/leave.lua", "Permits/minhold.lua"),
+        Detach: RedisScript.Load("Permits/detach.lua"),
+        Check: RedisScript.Load("Permits/check.lua"),
+        Force: RedisScript.LoadGranting(holdOff, "Permits/force.lua"));
 
     private static RedisScript LoadDowngrade(TimeSpan? holdOff) => RedisScript.LoadGranting(holdOff, "Permits/downgrade.lua");
 }

@@ -16,7 +16,9 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, LockEn
         UpgradeGuard.CheckUpgrade(this, wait);
         if (cancellationToken.IsCancellationRequested)
             return ValueTask.FromCanceled<ILockLease?>(cancellationToken);
-        return FlowEntry.Add().CompleteAsync(UpgradeAsync(wait, cancellationToken));
+
+        var flowEntry = FlowEntry.Add();
+        return flowEntry.CompleteAsync(UpgradeAsync(wait, cancellationToken));
     }
 
     public ValueTask<ILockLease> DowngradeAsync(CancellationToken cancellationToken = default)
@@ -24,7 +26,9 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, LockEn
         UpgradeGuard.CheckDowngrade(this);
         if (cancellationToken.IsCancellationRequested)
             return ValueTask.FromCanceled<ILockLease>(cancellationToken);
-        return FlowEntry.Add().CompleteAsync(DowngradeAsync());
+
+        var flowEntry = FlowEntry.Add();
+        return flowEntry.CompleteAsync(DowngradeAsync());
     }
 
     private async ValueTask<ILockLease?> UpgradeAsync(TimeSpan wait, CancellationToken cancellationToken)
@@ -33,13 +37,16 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, LockEn
         await Entry.Host.WaitForCleanupAsync(Name).WaitAsync(cancellationToken).ConfigureAwait(false);
         ThrowIfLost();
         FlowLeases.AddToFlow(this);
-        if (await locks.UpgradeAsync(Entry, wait, cancellationToken).ConfigureAwait(false) is { } writer)
+        var writer = await locks.UpgradeAsync(Entry, wait, cancellationToken).ConfigureAwait(false);
+        if (writer is not null)
             return await TakeOverAsync(writer, LockMode.Write).ConfigureAwait(false);
 
         // The upgrade failed either because there are other readers or because this lease is lost. Check which one it is.
         var failure = await ReadWriteLocks.ConfirmAsync(Entry).ConfigureAwait(false);
         ThrowIfLost();
-        return failure is null ? null : throw LockCoordinator.CreateUnavailableException(Name, failure);
+        if (failure is not null)
+            throw LockCoordinator.CreateUnavailableException(Name, failure);
+        return null;
     }
 
     private async ValueTask<ILockLease> DowngradeAsync()
@@ -50,7 +57,8 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, LockEn
         // might have handed it over just before it was pinned.
         Entry.MarkPinned();
         ThrowIfLost();
-        if (await locks.DowngradeAsync(Entry).ConfigureAwait(false) is { } reader)
+        var reader = await locks.DowngradeAsync(Entry).ConfigureAwait(false);
+        if (reader is not null)
             return await TakeOverAsync(reader, LockMode.Read).ConfigureAwait(false);
 
         await ReadWriteLocks.ConfirmAsync(Entry).ConfigureAwait(false);

@@ -59,15 +59,20 @@ internal sealed class ReadWriteLocks
             _store.OperationDeadline,
             "downgraded",
             () => _services.Sweep(_store, writer.Keys, id)).ConfigureAwait(false);
-        return token is { } granted ? _table.Adopt(Reader, writer.Keys, writer.LeaseTerms, id, LeaseClock.Deadline(sent, writer.Ttl), granted) : null;
+        if (token is not { } granted)
+            return null;
+        return _table.Adopt(Reader, writer.Keys, writer.LeaseTerms, id, LeaseClock.Deadline(sent, writer.Ttl), granted);
     }
 
-    private async Task<long> DowngradeAsync(LockEntry writer, string readerId, TimeSpan deadline) =>
-        (long)await _store.RunOnLockAsync(
+    private async Task<long> DowngradeAsync(LockEntry writer, string readerId, TimeSpan deadline)
+    {
+        var reply = await _store.RunOnLockAsync(
             _downgrade,
             writer.Keys,
             [writer.Id, readerId, LeaseClock.Milliseconds(writer.Ttl), LeaseClock.Milliseconds(WaitTimes.HandoffWindow), _store.Channels],
             deadline).ConfigureAwait(false);
+        return (long)reply;
+    }
 
     /// <summary>Checks whether Redis still has the lock entry, and marks it as lost if not.</summary>
     /// <returns>The failure if Redis didn't respond, in which case the next renewal performs the check. Otherwise, null.</returns>

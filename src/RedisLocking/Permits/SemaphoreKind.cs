@@ -8,12 +8,12 @@ namespace RedisLocking.Permits;
 /// Represents the semaphore lock type. If providers specify different numbers of permits, the number of the newest provider applies to all of them,
 /// and the others log a warning once.
 /// </summary>
-internal sealed class SemaphoreKind(int permits, PermitCountMismatchLog sizes, LockStore store, ContentionServices services)
+internal sealed class SemaphoreKind(int permits, PermitCountMismatchLog mismatchLog, LockStore store, ContentionServices services)
     : PermitKind(LockKinds.Semaphore, KindSuffix.Semaphore(permits), store, services)
 {
     public override bool ExcludesItself => false;
 
     public override int Permits => permits;
 
-    public override void OnPermitCountMismatch(LockName lockName) => sizes.Report(lockName, permits);
+    public override void OnPermitCountMismatch(LockName lockName) => mismatchLog.Report(lockName, permits);
 }

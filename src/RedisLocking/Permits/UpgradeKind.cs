@@ -27,5 +27,11 @@ internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockSto
         Sweep(keys, readerId);
     }
 
-    private static string GetIdSuffix(string readerId) => string.Concat(KindSuffix.Upgrade, readerId.AsSpan(readerId.LastIndexOf('/') + 1)[..^1]);
+    /// <summary>Returns the ID suffix that refers to the reader. For example, the suffix for the reader <c>…/12r</c> is <c>u12</c>.</summary>
+    private static string GetIdSuffix(string readerId)
+    {
+        var lastSegment = readerId.AsSpan(readerId.LastIndexOf('/') + 1);
+        var readerNumber = lastSegment[..^1];
+        return string.Concat(KindSuffix.Upgrade, readerNumber);
+    }
 }

@@ -33,7 +33,9 @@ internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationT
     public ILockLease? GetResult(short token)
     {
         Unregister();
-        return AddToFlow(_completion.GetResult(token).ToLease(Queue.Name, Wait, OnConflict));
+        var attempt = _completion.GetResult(token);
+        var lease = attempt.ToLease(Queue.Name, Wait, OnConflict);
+        return AddToFlow(lease);
     }
 
     public ValueTaskSourceStatus GetStatus(short token) => _completion.GetStatus(token);

@@ -35,7 +35,11 @@ internal sealed class ForcedReleaseChannel
 
     private void OnMessage(RedisChannel channel, RedisValue message)
     {
-        if (ForcedReleaseMessage.TryParse(message, out var forced) && (forced.Database is null || forced.Database == _connection.Database))
+        if (!ForcedReleaseMessage.TryParse(message, out var forced))
+            return;
+
+        var appliesToThisDatabase = forced.Database is null || forced.Database == _connection.Database;
+        if (appliesToThisDatabase)
             _onForced(forced);
     }
 }

@@ -12,17 +12,26 @@ namespace RedisLocking.Waiting;
 /// <param name="LockKey">The key of the lock.</param>
 internal readonly record struct ForcedReleaseMessage(int? Database, FencingToken Token, string LockKey)
 {
+    private const int Version1FieldCount = 3;
+    private const int Version2FieldCount = 4;
+
     /// <summary>
     /// Parses a message. Returns false for a copy and for an unknown version, in which case holders detect the loss at their next renewal.
     /// </summary>
     public static bool TryParse(string? message, out ForcedReleaseMessage forced)
     {
         forced = default;
-        if (message?.Split(' ', 3) is ["v1", var token, var key])
-            return !token.StartsWith('0') && TryCreate(database: null, token, key, out forced);
-        return message?.Split(' ', 4) is ["v2", var databaseText, var tokenText, var lockKey]
-            && int.TryParse(databaseText, NumberStyles.None, CultureInfo.InvariantCulture, out var database)
-            && TryCreate(database, tokenText, lockKey, out forced);
+        if (message?.Split(' ', Version1FieldCount) is ["v1", var token, var key])
+        {
+            var isCopyOfVersion2 = token.StartsWith('0');
+            return !isCopyOfVersion2 && TryCreate(database: null, token, key, out forced);
+        }
+
+        if (message?.Split(' ', Version2FieldCount) is not ["v2", var databaseText, var tokenText, var lockKey])
+            return false;
+        if (!int.TryParse(databaseText, NumberStyles.None, CultureInfo.InvariantCulture, out var database))
+            return false;
+        return TryCreate(database, tokenText, lockKey, out forced);
     }
 
     private static bool TryCreate(int? database, string token, string key, out ForcedReleaseMessage forced)

@@ -15,13 +15,12 @@ internal readonly record struct HandoffMessage(FencingToken Token, TimeSpan Hand
     public static bool TryParse(string? message, out HandoffMessage handoff)
     {
         handoff = default;
-        if (message?.Split(' ', FieldCount) is not ["v1", var token, var window, var leaseId, var key]
-            || !FencingToken.TryParse(token, CultureInfo.InvariantCulture, out var parsed)
-            || !long.TryParse(window, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
-            || milliseconds > MaxWindowMilliseconds)
-        {
+        if (message?.Split(' ', FieldCount) is not ["v1", var token, var window, var leaseId, var key])
             return false;
-        }
+        if (!FencingToken.TryParse(token, CultureInfo.InvariantCulture, out var parsed))
+            return false;
+        if (!long.TryParse(window, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds) || milliseconds > MaxWindowMilliseconds)
+            return false;
 
         handoff = new HandoffMessage(parsed, TimeSpan.FromMilliseconds(milliseconds), leaseId, key);
         return true;

@@ -15,6 +15,7 @@ internal interface IWakeChannel
     /// <summary>Registers a waiter. Call this method before the ID is sent to Redis, because a message can arrive before the reply.</summary>
     void Add(string leaseId, IWakeable waiting);
 
+    /// <summary>Unregisters a waiter. Does nothing if the ID isn't registered.</summary>
     void Remove(string leaseId);
 
     /// <summary>Called when a reply indicates that this process is subscribed.</summary>

@@ -36,6 +36,7 @@ internal sealed class PubSubProbe(TimingWheel wheel, Action onDeliveryLost) : IS
         }
     }
 
+    /// <summary>Records that a probe message has arrived, which confirms delivery.</summary>
     public void OnReceived()
     {
         lock (_gate)

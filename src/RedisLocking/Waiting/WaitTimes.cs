@@ -3,6 +3,10 @@ namespace RedisLocking.Waiting;
 /// <summary>Defines the timing constants of the queue protocol. They must be the same in all processes that share a Redis server.</summary>
 internal static class WaitTimes
 {
+    // The maximum interval between keep-alives is this base plus one millisecond for each waiter, up to the limit.
+    private const int BaseKeepAliveMilliseconds = 5000;
+    private const int MaxExtraKeepAliveMilliseconds = 10_000;
+
     /// <summary>The handoff window: how long a lock is reserved for a waiter after a handoff, until that waiter sets the full TTL.</summary>
     public static readonly TimeSpan HandoffWindow = TimeSpan.FromSeconds(1);
 
@@ -22,5 +26,6 @@ internal static class WaitTimes
     /// Returns the maximum interval between keep-alives while messages are known to arrive. A waiter is delayed by this long only if the lock's key
     /// is deleted or a connection silently fails. The interval grows with the number of waiters in the process, up to half of <see cref="QueueTtl"/>.
     /// </summary>
-    public static TimeSpan GetMaxPollInterval(int waiters) => TimeSpan.FromMilliseconds(5000 + Math.Min(waiters, 10_000));
+    public static TimeSpan GetMaxPollInterval(int waiters) =>
+        TimeSpan.FromMilliseconds(BaseKeepAliveMilliseconds + Math.Min(waiters, MaxExtraKeepAliveMilliseconds));
 }

@@ -11,10 +11,10 @@ internal abstract partial class Waiter
 
     private static readonly TimeSpan Immediately = TimeSpan.FromTicks(1);
 
-    // Set until the first step, which reports the wait together with the leases of its async flow.
+    // The caller's async flow. It's cleared by the first detection step, which reports the wait together with the leases of that flow.
     private ExecutionContext? _flow;
 
-    // Set until the second step, which starts watching for a cycle that blocks this wait.
+    // Indicates that the second detection step, which starts watching for a cycle that blocks this wait, still has to run.
     private bool _mustWatch;
 
     /// <inheritdoc cref="Core.Locks.Deadlocks.RecentDeadlocks.MustYield"/>
@@ -60,7 +60,8 @@ internal abstract partial class Waiter
     /// <param name="conflict">The conflict.</param>
     protected LockDeadlockException? FindDeadlock(LockName? name, LockAttempt conflict)
     {
-        if (OnConflict != OnConflict.Throw || Wait == TimeSpan.Zero || _queue is not { Deadlocks: { } search } queue)
+        var throwsAfterWaiting = OnConflict == OnConflict.Throw && Wait != TimeSpan.Zero;
+        if (!throwsAfterWaiting || _queue is not { Deadlocks: { } search } queue)
             return null;
 
         var isCurrentQueue = name is null || name == queue.Name;

@@ -59,6 +59,7 @@ internal abstract partial class Waiter : IScheduled
     /// <summary>Gets or sets the previous waiter in the queue. Guarded by the queue's gate.</summary>
     public Waiter? Previous { get; set; }
 
+    /// <summary>Gets or sets the next waiter in the queue. Guarded by the queue's gate.</summary>
     public Waiter? Next { get; set; }
 
     public bool IsQueued
@@ -138,7 +139,7 @@ internal abstract partial class Waiter : IScheduled
     public void OnDue()
     {
         var ranDetectionStep = TryRunDetectionStep();
-        if (ranDetectionStep && (Wait == Timeout.InfiniteTimeSpan || Queue.Wheel.Now - StartedAt < Wait))
+        if (ranDetectionStep && HasTimeLeft())
         {
             Schedule(NextDueAfter);
             return;
@@ -178,6 +179,8 @@ internal abstract partial class Waiter : IScheduled
         if (_isCompleted)
             Queue.Wheel.Cancel(this);
     }
+
+    private bool HasTimeLeft() => Wait == Timeout.InfiniteTimeSpan || Queue.Wheel.Now - StartedAt < Wait;
 
     private void OnCanceled() => Queue.Cancel(this, _cancellation);
 }

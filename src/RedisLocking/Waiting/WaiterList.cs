@@ -62,7 +62,8 @@ internal struct WaiterList
             if (predicate(waiter))
             {
                 Remove(waiter);
-                (removed ??= []).Add(waiter);
+                removed ??= [];
+                removed.Add(waiter);
             }
 
             waiter = next;

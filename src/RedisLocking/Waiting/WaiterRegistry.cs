@@ -55,7 +55,12 @@ internal abstract class WaiterRegistry : IWakeChannel
     public abstract void OnNotSubscribed();
 
     /// <summary>Delivers a handoff message. Returns false if no waiter accepts it.</summary>
-    protected bool TryDeliverHandoff(in HandoffMessage handoff) => _waiting.TryGetValue(handoff.LeaseId, out var waiting) && waiting.OnHandoffMessage(handoff);
+    protected bool TryDeliverHandoff(in HandoffMessage handoff)
+    {
+        if (!_waiting.TryGetValue(handoff.LeaseId, out var waiting))
+            return false;
+        return waiting.OnHandoffMessage(handoff);
+    }
 
     /// <summary>Notifies a waiter that its lock was handed to another waiter, whose handoff window might expire unused.</summary>
     protected void Alert(string leaseId)

@@ -59,8 +59,13 @@ internal sealed class WakeChannel : WaiterRegistry
 
     private async Task ResubscribeAsync()
     {
-        if (_clock.Now < _subscribeAgainAt || Interlocked.Exchange(ref _subscribing, 1) != 0)
+        if (_clock.Now < _subscribeAgainAt)
             return;
+
+        var isAlreadySubscribing = Interlocked.Exchange(ref _subscribing, 1) != 0;
+        if (isAlreadySubscribing)
+            return;
+
         try
         {
             // The Redis user might not have permission for the channel, so back off exponentially.
@@ -92,7 +97,13 @@ internal sealed class WakeChannel : WaiterRegistry
             Alert(text[AlertMessage.Length..]);
         else if (TryParseExpiration(text, out var leaseId, out var remaining))
             NotifyOfExpiration(leaseId, remaining);
-        else if (HandoffMessage.TryParse(text, out var handoff) && !TryDeliverHandoff(handoff))
+        else if (HandoffMessage.TryParse(text, out var handoff))
+            OnHandoff(handoff);
+    }
+
+    private void OnHandoff(in HandoffMessage handoff)
+    {
+        if (!TryDeliverHandoff(handoff))
             _onUnexpectedHandoff(handoff);
     }
 
