@@ -12,6 +12,7 @@ internal sealed class BackgroundCheck(Func<CancellationToken, Task> check) : IAs
     /// <summary>Returns a task that completes when no check is running or requested.</summary>
     public Task WaitUntilIdleAsync() => Volatile.Read(ref _running) ?? Task.CompletedTask;
 
+    /// <summary>Starts a check, or schedules another one if a check is running.</summary>
     public void Request()
     {
         lock (_gate)

@@ -22,7 +22,17 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
     public bool CanCredentialsChange => credentials.CanChange;
 
     /// <summary>Gets the reason why the last client couldn't be configured or authenticated, or null if it had no such problem.</summary>
-    public string? FailureReason => _failure ?? (Volatile.Read(ref _setup) is { IsCompleted: false } ? $"{credentials.Source} has not completed yet" : null);
+    public string? FailureReason
+    {
+        get
+        {
+            if (_failure is { } failure)
+                return failure;
+
+            var isSetupPending = Volatile.Read(ref _setup) is { IsCompleted: false };
+            return isSetupPending ? $"{credentials.Source} has not completed yet" : null;
+        }
+    }
 
     /// <summary>Creates a factory that uses the same credentials with different options.</summary>
     public ClientFactory WithOptions(ConfigurationOptions variant) => new(variant, credentials, clock) { _needsResp3 = _needsResp3 };
@@ -43,7 +53,10 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
             throw new ClientSetupException(_failure);
         }
 
-        var current = credentials.CanChange ? await SetUpAsync().ConfigureAwait(false) : options;
+        var current = options;
+        if (credentials.CanChange)
+            current = await SetUpAsync().ConfigureAwait(false);
+
         var client = await ConnectAsync(current, attempts).ConfigureAwait(false);
         if (ClientView.MissesCluster(client) && !_needsResp3)
         {
@@ -69,7 +82,8 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
     {
         lock (_gate)
         {
-            if (_setup is null || (_setup.IsCompleted && clock.Now - _setupCompletedAt >= ReuseTime))
+            var isExpired = _setup is { IsCompleted: true } && clock.Now - _setupCompletedAt >= ReuseTime;
+            if (_setup is null || isExpired)
                 _setup = SetUpOnceAsync();
             return _setup;
         }

@@ -43,26 +43,31 @@ internal sealed class ClientHealth
     }
 
     /// <summary>Concurrently pings each connection and queries the role of each server.</summary>
-    public static Task<ClientHealth> ProbeAsync(IConnectionMultiplexer client, MonotonicClock clock, CancellationToken cancellationToken) =>
-        ProbeAsync(client, RespondsAsync(() => client.GetSubscriber().PingAsync(), clock, cancellationToken), clock, cancellationToken);
+    public static Task<ClientHealth> ProbeAsync(IConnectionMultiplexer client, MonotonicClock clock, CancellationToken cancellationToken)
+    {
+        var pubSubPing = RespondsAsync(() => client.GetSubscriber().PingAsync(), clock, cancellationToken);
+        return ProbeAsync(client, pubSubPing, clock, cancellationToken);
+    }
 
     /// <summary>Probes only the connections to the servers. The pub/sub connection is skipped, because a ping would open it.</summary>
     public static Task<ClientHealth> ProbeServersAsync(IConnectionMultiplexer client, MonotonicClock clock, CancellationToken cancellationToken) =>
-        ProbeAsync(client, Task.FromResult(true), clock, cancellationToken);
+        ProbeAsync(client, pubSubPing: Task.FromResult(true), clock, cancellationToken);
 
     private static async Task<ClientHealth> ProbeAsync(
-        IConnectionMultiplexer client, Task<bool> messages, MonotonicClock clock, CancellationToken cancellationToken)
+        IConnectionMultiplexer client, Task<bool> pubSubPing, MonotonicClock clock, CancellationToken cancellationToken)
     {
         var servers = client.GetServers().Select(server => (
             Server: server,
             Ping: RespondsAsync(() => server.PingAsync(), clock, cancellationToken),
             Role: ServerQuery.IsPrimaryAsync(server, clock, cancellationToken))).ToList();
         var health = new ClientHealth();
-        if (await messages.ConfigureAwait(false))
+        var pubSubResponded = await pubSubPing.ConfigureAwait(false);
+        if (pubSubResponded)
             health._responsive.Add(Messages);
         foreach (var (server, ping, role) in servers)
         {
-            if (!await ping.ConfigureAwait(false))
+            var serverResponded = await ping.ConfigureAwait(false);
+            if (!serverResponded)
                 continue;
             health._responsive.Add(EndPointText.Format(server.EndPoint));
             var isPrimary = await role.ConfigureAwait(false);
@@ -70,13 +75,16 @@ internal sealed class ClientHealth
             health.MissesPromotion |= isPrimary && server.IsReplica;
         }
 
+        // The set has one entry for each server that responded, and an additional one for the pub/sub connection.
         health._allResponded = health._responsive.Count > servers.Count;
         health.MissesCluster = ClientView.MissesCluster(client);
         return health;
     }
 
     // An error reply also proves that the connection works. If the client itself rejects the command, a new client would reject it too.
-    private static async Task<bool> RespondsAsync(Func<Task<TimeSpan>> ping, MonotonicClock clock, CancellationToken cancellationToken) =>
-        (await ServerQuery.SendAsync(ping, clock, cancellationToken).ConfigureAwait(false)).Failure
-            is null or RedisCommandException or (RedisException and not RedisConnectionException);
+    private static async Task<bool> RespondsAsync(Func<Task<TimeSpan>> ping, MonotonicClock clock, CancellationToken cancellationToken)
+    {
+        var (_, failure) = await ServerQuery.SendAsync(ping, clock, cancellationToken).ConfigureAwait(false);
+        return failure is null or RedisCommandException or (RedisException and not RedisConnectionException);
+    }
 }

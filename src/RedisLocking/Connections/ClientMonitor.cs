@@ -94,8 +94,13 @@ internal sealed class ClientMonitor : IAsyncDisposable
             await PauseAsync(PollInterval, closing).ConfigureAwait(false);
         while (_clock.Now < deadline && !closing.IsCancellationRequested && !CannotRecover());
 
-        while (!closing.IsCancellationRequested && !await RunRoundAsync(closing).ConfigureAwait(false))
+        while (!closing.IsCancellationRequested)
+        {
+            var isResolved = await RunRoundAsync(closing).ConfigureAwait(false);
+            if (isResolved)
+                break;
             LogFailure();
+        }
 
         _loggedFailure = null;
         foreach (var candidate in _candidates)
@@ -108,7 +113,9 @@ internal sealed class ClientMonitor : IAsyncDisposable
     {
         if (_current() is not { } client)
             return false;
-        return client.IsConnected ? ClientView.HasOnlyReplicas(client) || ClientView.MissesCluster(client) : _factory.CanCredentialsChange;
+        if (!client.IsConnected)
+            return _factory.CanCredentialsChange;
+        return ClientView.HasOnlyReplicas(client) || ClientView.MissesCluster(client);
     }
 
     /// <summary>Runs one round of probing. Returns false if another round is needed.</summary>
@@ -120,23 +127,31 @@ internal sealed class ClientMonitor : IAsyncDisposable
         if (health.IsHealthy || closing.IsCancellationRequested)
             return true;
 
-        if (_candidates.Count < (health.HasPrimary ? 1 : MaxCandidates))
+        var candidateLimit = health.HasPrimary ? 1 : MaxCandidates;
+        if (_candidates.Count < candidateLimit)
             _candidates.Add(_factory.ConnectAsync(attempts: 1));
         var round = PauseAsync(RoundDuration, closing);
-        while (await Task.WhenAny([.. _candidates, round]).ConfigureAwait(false) is Task<IConnectionMultiplexer> candidate)
+        while (true)
         {
+            var completed = await Task.WhenAny([.. _candidates, round]).ConfigureAwait(false);
+            if (completed is not Task<IConnectionMultiplexer> candidate)
+                return false;
+
             _candidates.Remove(candidate);
-            var candidateHealth = candidate.IsCompletedSuccessfully
-                ? await ClientHealth.ProbeAsync(candidate.Result, _clock, closing).ConfigureAwait(false)
-                : ClientHealth.None;
-            if (candidateHealth.IsBetterThan(health) && TryReplace(client, candidate.Result, health, closing))
-                return true;
+            var candidateHealth = ClientHealth.None;
+            if (candidate.IsCompletedSuccessfully)
+                candidateHealth = await ClientHealth.ProbeAsync(candidate.Result, _clock, closing).ConfigureAwait(false);
+            if (candidateHealth.IsBetterThan(health))
+            {
+                var isReplaced = TryReplace(client, candidate.Result, health, closing);
+                if (isReplaced)
+                    return true;
+            }
+
             _ = ClientClosing.AbortAsync(candidate);
             if (candidateHealth.HasPrimary)
                 return true;
         }
-
-        return false;
     }
 
     private bool TryReplace(IConnectionMultiplexer previous, IConnectionMultiplexer candidate, ClientHealth health, CancellationToken closing)
@@ -156,9 +171,11 @@ internal sealed class ClientMonitor : IAsyncDisposable
             _logger.ClientReplaced(ClientView.FormatEndPoints(candidate));
         else if (reason is not null && _logger.IsEnabled(LogLevel.Information))
             _logger.ClientRenewed(ClientView.FormatEndPoints(candidate), reason);
-        _closingPrevious = _closingPrevious.IsCompleted
-            ? ClosePreviousAsync(previous, closing)
-            : Task.WhenAll(_closingPrevious, ClosePreviousAsync(previous, closing));
+
+        if (_closingPrevious.IsCompleted)
+            _closingPrevious = ClosePreviousAsync(previous, closing);
+        else
+            _closingPrevious = Task.WhenAll(_closingPrevious, ClosePreviousAsync(previous, closing));
         return true;
     }
 

@@ -36,7 +36,8 @@ internal sealed class ClientThreads : Tunnel
     {
         lock (Gate)
         {
-            if (_connecting++ > 0)
+            _connecting++;
+            if (_connecting > 1)
                 return;
             _wasEnabled = ConnectionMultiplexer.GetFeatureFlag(FeatureFlag);
             ConnectionMultiplexer.SetFeatureFlag(FeatureFlag, enabled: true);
@@ -47,7 +48,8 @@ internal sealed class ClientThreads : Tunnel
     {
         lock (Gate)
         {
-            if (--_connecting == 0)
+            _connecting--;
+            if (_connecting == 0)
                 ConnectionMultiplexer.SetFeatureFlag(FeatureFlag, _wasEnabled);
         }
     }

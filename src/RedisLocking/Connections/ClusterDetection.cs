@@ -12,9 +12,9 @@ internal sealed class ClusterDetection
     private enum Mode
     {
         Unknown,
-        No,
-        Yes,
-        ByTag,
+        Standalone,
+        Cluster,
+        ClusterWithEqualTags,
     }
 
     /// <summary>Gets or sets the callback for when a server that had no hash slots is found to have them.</summary>
@@ -24,12 +24,12 @@ internal sealed class ClusterDetection
     public bool IsKnown => _mode is not Mode.Unknown;
 
     /// <summary>Gets whether the server is known not to be a Cluster. This is false until the detection completes.</summary>
-    public bool IsKnownToBeStandalone => _mode is Mode.No;
+    public bool IsKnownToBeStandalone => _mode is Mode.Standalone;
 
-    public bool IsKnownToBeCluster => _mode is Mode.Yes or Mode.ByTag;
+    public bool IsKnownToBeCluster => _mode is Mode.Cluster or Mode.ClusterWithEqualTags;
 
     /// <summary>Gets whether the server uses its own hash function, so that only keys with equal hash tags are guaranteed to be together.</summary>
-    public bool NeedsEqualTags => _mode is Mode.ByTag;
+    public bool NeedsEqualTags => _mode is Mode.ClusterWithEqualTags;
 
     /// <summary>Gets whether <see cref="RequestRefresh"/> was called since the last detection started.</summary>
     public bool IsRefreshRequested => _isRefreshRequested;
@@ -38,12 +38,12 @@ internal sealed class ClusterDetection
     {
         var mode = (isCluster, needsEqualTags) switch
         {
-            (false, _) => Mode.No,
-            (true, true) => Mode.ByTag,
-            (true, false) => Mode.Yes,
+            (false, _) => Mode.Standalone,
+            (true, true) => Mode.ClusterWithEqualTags,
+            (true, false) => Mode.Cluster,
         };
         var previous = Interlocked.Exchange(ref _mode, mode);
-        if (previous is Mode.No && isCluster)
+        if (previous is Mode.Standalone && isCluster)
             OnGainedSlots?.Invoke();
     }
 

@@ -62,13 +62,25 @@ internal sealed class EvictionCheck : IAsyncDisposable
     {
         if (_opened is not { } client)
             return;
-        var replies = await Task.WhenAll(ClientView.GetPrimaries(client).Select(server => ReadAsync(server, closing))).ConfigureAwait(false);
-        var evicting = replies.Where(entry => CanEvict(entry.Info)).Select(entry => (entry.Server, Policy: GetPolicy(entry.Info)!)).Order().ToList();
+
+        var queries = ClientView.GetPrimaries(client).Select(server => ReadAsync(server, closing));
+        var replies = await Task.WhenAll(queries).ConfigureAwait(false);
+        var evicting = replies
+            .Where(entry => CanEvict(entry.Info))
+            .Select(entry => (entry.Server, Policy: GetPolicy(entry.Info)!))
+            .Order()
+            .ToList();
         if (replies.Length > 0)
             _last = new Reading(evicting.Count == 0 ? null : Describe(evicting), _clock.Now);
 
         using var critical = TimeCritical.Enter();
-        var unlogged = evicting.Where(_logged.Add).ToList();
+        List<(string Server, string Policy)> unlogged = [];
+        foreach (var entry in evicting)
+        {
+            if (_logged.Add(entry))
+                unlogged.Add(entry);
+        }
+
         if (unlogged.Count > 0 && _logger.IsEnabled(LogLevel.Warning))
             _logger.MayEvict(Describe(unlogged));
     }

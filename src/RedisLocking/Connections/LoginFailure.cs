@@ -22,7 +22,8 @@ internal static class LoginFailure
     {
         for (var polls = 0; polls < MaxPolls && !client.IsConnected; polls++)
         {
-            if (await GetRecordedFailureAsync(client).ConfigureAwait(false) is { } failure)
+            var failure = await GetRecordedFailureAsync(client).ConfigureAwait(false);
+            if (failure is not null)
                 return Explain(failure, credentials, password);
             await Task.Delay(PollInterval, TimeProvider.System).ConfigureAwait(false);
         }

@@ -21,8 +21,13 @@ internal static class MessageConnection
     public static RedisConnection GetOrCreate(
         RedisConnection connection, IConnectionMultiplexer? client, ClientCredentials credentials, MonotonicClock clock, ILogger logger)
     {
-        if (client is null || FindSettingsWithoutPrefix(client, logger) is not { } settings)
+        if (client is null)
             return connection;
+
+        var settings = FindSettingsWithoutPrefix(client, logger);
+        if (settings is null)
+            return connection;
+
         var messages = RedisConnection.Create(settings, clock, logger, credentials);
         connection.WhenOpened(opened => _ = OpenAsync(messages));
         return messages;

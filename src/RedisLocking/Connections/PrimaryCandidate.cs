@@ -21,7 +21,7 @@ internal sealed class PrimaryCandidate(ClientFactory factory) : IAsyncDisposable
     /// Gets whether the first connection attempt has completed and the client is now disconnected. When a Sentinel promotes a server, it closes
     /// that server's client connections.
     /// </summary>
-    public bool IsDisconnected => _connecting is { IsCompleted: true } connected && (!connected.IsCompletedSuccessfully || !connected.Result.IsConnected);
+    public bool IsDisconnected => _connecting.IsCompleted && _connecting is not { IsCompletedSuccessfully: true, Result.IsConnected: true };
 
     /// <summary>Gets the reason why the server rejected the role query, or null if it didn't.</summary>
     public string? RejectionReason { get; private set; }
@@ -46,7 +46,8 @@ internal sealed class PrimaryCandidate(ClientFactory factory) : IAsyncDisposable
 
             var info = (string?)await multiplexer.GetDatabase().ExecuteAsync("INFO", "replication").ConfigureAwait(false);
             RejectionReason = null;
-            if (info?.Contains("role:master", StringComparison.Ordinal) != true)
+            var isPrimary = info is not null && info.Contains("role:master", StringComparison.Ordinal);
+            if (!isPrimary)
             {
                 _wasReplica = true;
                 return false;

@@ -82,7 +82,8 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         ObjectDisposedException.ThrowIf(_closing.IsCancellationRequested, typeof(ILockProvider));
         var reply = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
         var candidate = await GetCandidateAsync(reply.Primary).ConfigureAwait(false);
-        if (!await ConfirmsPrimaryAsync(candidate, FirstReplyTimeout).ConfigureAwait(false))
+        var isPrimary = await ConfirmsPrimaryAsync(candidate, FirstReplyTimeout).ConfigureAwait(false);
+        if (!isPrimary)
         {
             var detail = candidate.RejectionReason is { } rejection ? $": {rejection}" : "";
             var address = EndPointText.Format(reply.Primary);
@@ -116,7 +117,8 @@ internal sealed class PrimaryFollower : IAsyncDisposable
             var reply = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
             if (reply.Primary.Equals(_primary!.EndPoint))
             {
-                if (await ConfirmsPrimaryAsync(_primary, RetryInterval).ConfigureAwait(false))
+                var isStillPrimary = await ConfirmsPrimaryAsync(_primary, RetryInterval).ConfigureAwait(false);
+                if (isStillPrimary)
                 {
                     _unresponsiveSince = null;
                     await DropNextAsync().ConfigureAwait(false);
@@ -130,7 +132,8 @@ internal sealed class PrimaryFollower : IAsyncDisposable
             }
 
             var next = await GetCandidateAsync(reply.Primary).ConfigureAwait(false);
-            if (!await ConfirmsPrimaryAsync(next, RetryInterval).ConfigureAwait(false))
+            var isNextPrimary = await ConfirmsPrimaryAsync(next, RetryInterval).ConfigureAwait(false);
+            if (!isNextPrimary)
                 return false;
             Move(next);
             return !reply.IsChanging;
@@ -167,11 +170,13 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     // A disconnected client is replaced, because it would wait before it reconnects.
     private async ValueTask<PrimaryCandidate> GetCandidateAsync(EndPoint endPoint)
     {
-        var same = endPoint.Equals(_next?.EndPoint) ? _next : null;
-        if (same is { IsDisconnected: false })
-            return same;
+        var existing = endPoint.Equals(_next?.EndPoint) ? _next : null;
+        if (existing is { IsDisconnected: false })
+            return existing;
+
         var dropped = _next;
-        var next = new PrimaryCandidate(same?.Factory ?? _factory.WithOptions(ClientOptions.ForPrimary(_factory.Options, endPoint)));
+        var factory = existing?.Factory ?? _factory.WithOptions(ClientOptions.ForPrimary(_factory.Options, endPoint));
+        var next = new PrimaryCandidate(factory);
         _next = next;
         if (dropped is not null)
             await dropped.DisposeAsync().ConfigureAwait(false);

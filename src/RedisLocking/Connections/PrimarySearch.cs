@@ -17,7 +17,8 @@ internal sealed class PrimarySearch(MonotonicClock clock)
     /// <summary>Starts a search, unless one is running or started very recently. Called for every call that finds no primary.</summary>
     public void Start(IConnectionMultiplexer multiplexer)
     {
-        if (Interlocked.Exchange(ref _searching, 1) == 0)
+        var wasSearching = Interlocked.Exchange(ref _searching, 1) != 0;
+        if (!wasSearching)
             _ = SearchAsync(multiplexer);
     }
 

@@ -50,7 +50,10 @@ internal sealed partial class RedisConnection
         var parsed = ConnectionString.Parse(connectionString);
         if (parsed.IsMalformed)
             logger.InvalidSetting($"{nameof(RedisLockOptions.ConnectionString)} {ParsedConnectionString.MalformedPart}");
-        return Create(new ClientFactory(ClientOptions.ApplyRequiredSettings(parsed.Options), credentials.For(connectionString), clock), clock, logger);
+
+        var options = ClientOptions.ApplyRequiredSettings(parsed.Options);
+        var factory = new ClientFactory(options, credentials.For(connectionString), clock);
+        return Create(factory, clock, logger);
     }
 
     public static RedisConnection Create(ClientFactory factory, MonotonicClock clock, ILogger logger)
@@ -67,8 +70,14 @@ internal sealed partial class RedisConnection
     /// client receives replies without the thread pool.
     /// </summary>
     /// <param name="client">The result of <see cref="OpenAsync"/>.</param>
-    public IConnectionMultiplexer SelectClient(IConnectionMultiplexer client) =>
-        BlockedThread.Current is null ? client : Spare?.FindSubstitute(client) ?? client;
+    public IConnectionMultiplexer SelectClient(IConnectionMultiplexer client)
+    {
+        if (BlockedThread.Current is null)
+            return client;
+
+        var substitute = Spare?.FindSubstitute(client);
+        return substitute ?? client;
+    }
 
     /// <summary>Checks that a library-managed client is still connected to a primary. Calls do this automatically, but subscriptions don't.</summary>
     public void CheckRole()

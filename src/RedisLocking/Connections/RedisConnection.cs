@@ -111,7 +111,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     /// <summary>Registers a callback that runs when a connection is opened, restored, reconfigured or lost.</summary>
     public void WhenChanged(Action callback) => _changedCallbacks.Add(callback);
 
-    /// <summary>Enables a warning for primaries that might evict keys. Call this method before the first call to Redis.</summary>
+    /// <summary>Enables a warning for primaries that might evict keys. It must be enabled before the first call to Redis.</summary>
     /// <param name="evictedData">The part of the warning that describes the data that the server would evict, and the consequence.</param>
     public void EnableEvictionWarning(string evictedData)
     {
@@ -244,7 +244,8 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
 
     private void SignalChange()
     {
-        Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+        var previous = Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        previous.TrySetResult();
         foreach (var callback in _changedCallbacks)
             callback();
     }
@@ -255,6 +256,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
         return Task.WhenAll(parts.OfType<IAsyncDisposable>().Select(static part => part.DisposeAsync().AsTask()));
     }
 
+    /// <summary>Marks this object as disposed. Returns the client that the caller must close, or null if there is none.</summary>
     private IConnectionMultiplexer? CloseOnce()
     {
         lock (_gate)

@@ -35,7 +35,8 @@ internal sealed class RoleCheck(Action onReplica, MonotonicClock clock)
         // Cluster nodes need no check, because a replica in a Cluster also redirects reads.
         foreach (var server in ClientView.GetPrimaries(client).Where(static server => server.ServerType == ServerType.Standalone))
         {
-            if (!await ServerQuery.IsPrimaryAsync(server, clock, CancellationToken.None).ConfigureAwait(false))
+            var isPrimary = await ServerQuery.IsPrimaryAsync(server, clock, CancellationToken.None).ConfigureAwait(false);
+            if (!isPrimary)
                 onReplica();
         }
     }

@@ -52,17 +52,21 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
         var fields = reply.ToDictionary(field => field.Key, field => field.Value, StringComparer.Ordinal);
         var flags = fields["flags"];
         var isChanging = flags.Contains("failover_in_progress", StringComparison.Ordinal) || flags.Contains("o_down", StringComparison.Ordinal);
-        var promoted = isChanging ? await FindPromotedReplicaAsync(server, service).ConfigureAwait(false) : null;
+        EndPoint? promoted = null;
+        if (isChanging)
+            promoted = await FindPromotedReplicaAsync(server, service).ConfigureAwait(false);
+
         var primary = promoted ?? ParseEndPoint(fields["ip"], fields["port"]);
         var epoch = long.Parse(fields["config-epoch"], CultureInfo.InvariantCulture);
-        return new SentinelReply(primary, epoch, isChanging, promoted is not null);
+        return new SentinelReply(primary, epoch, isChanging, IsPromoting: promoted is not null);
     }
 
     // The Sentinel that leads a failover reports the previous primary until the new one has responded, up to a second after the promotion.
     // However, it flags the selected replica earlier.
     private static async Task<EndPoint?> FindPromotedReplicaAsync(IServer sentinel, string service)
     {
-        foreach (var replica in await sentinel.SentinelReplicasAsync(service).ConfigureAwait(false))
+        var replicas = await sentinel.SentinelReplicasAsync(service).ConfigureAwait(false);
+        foreach (var replica in replicas)
         {
             var fields = replica.ToDictionary(field => field.Key, field => field.Value, StringComparer.Ordinal);
             if (fields["flags"].Contains("promoted", StringComparison.Ordinal))

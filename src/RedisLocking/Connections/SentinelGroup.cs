@@ -53,8 +53,12 @@ internal sealed class SentinelGroup : IAsyncDisposable
         string? rejection = null;
         using var timerCancellation = new CancellationTokenSource();
         var timeout = Task.Delay(ReplyTimeout, _clock.Provider, timerCancellation.Token);
-        while (queries.Count > 0 && await Task.WhenAny([.. queries, timeout]).ConfigureAwait(false) is Task<SentinelReply> completed)
+        while (queries.Count > 0)
         {
+            var first = await Task.WhenAny([.. queries, timeout]).ConfigureAwait(false);
+            if (first is not Task<SentinelReply> completed)
+                break;
+
             queries.Remove(completed);
             try
             {
@@ -78,7 +82,10 @@ internal sealed class SentinelGroup : IAsyncDisposable
         await timerCancellation.CancelAsync().ConfigureAwait(false);
         foreach (var pending in queries)
             pending.IgnoreFailure();
-        return best is { } found ? found with { IsChanging = isChanging } : throw new NoPrimaryException(Explain(rejection));
+
+        if (best is not { } found)
+            throw new NoPrimaryException(Explain(rejection));
+        return found with { IsChanging = isChanging };
     }
 
     public async ValueTask DisposeAsync()

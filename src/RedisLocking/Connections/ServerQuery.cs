@@ -25,7 +25,9 @@ internal static class ServerQuery
             await ((Task)inTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
             // A starved thread pool might process the timeout before it delivers a reply that arrived in time.
-            return (await (reply.IsCompleted ? reply : inTime).ConfigureAwait(false), null);
+            var completed = reply.IsCompleted ? reply : inTime;
+            var result = await completed.ConfigureAwait(false);
+            return (Reply: result, Failure: null);
         }
         catch (Exception failure)
         {
@@ -38,7 +40,10 @@ internal static class ServerQuery
     public static async Task<bool> IsPrimaryAsync(IServer server, MonotonicClock clock, CancellationToken cancellationToken)
     {
         var (info, _) = await SendAsync(() => server.InfoRawAsync("replication"), clock, cancellationToken).ConfigureAwait(false);
-        return GetField(info, "role") is { } role ? role is "master" or "primary" : !server.IsReplica;
+        var role = GetField(info, "role");
+        if (role is null)
+            return !server.IsReplica;
+        return role is "master" or "primary";
     }
 
     /// <summary>Returns a field of an <c>INFO</c> reply, or null if it's missing.</summary>

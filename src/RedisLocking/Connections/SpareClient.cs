@@ -101,7 +101,8 @@ internal sealed class SpareClient : IAsyncDisposable
             return;
         _mightBeOnOtherServer = false;
         _ = ClientClosing.AbortAsync(_connecting);
-        _connecting = ConnectAsync(_mainFactory.WithOptions(ClientOptions.WithThreads(_mainFactory.Options, _main!.GetEndPoints(configuredOnly: true))));
+        var options = ClientOptions.WithThreads(_mainFactory.Options, _main!.GetEndPoints(configuredOnly: true));
+        _connecting = ConnectAsync(_mainFactory.WithOptions(options));
     }
 
     private async Task<IConnectionMultiplexer> ConnectAsync(ClientFactory factory)
@@ -127,9 +128,9 @@ internal sealed class SpareClient : IAsyncDisposable
         if (closing.IsCancellationRequested || Volatile.Read(ref _connecting) is not { IsCompleted: true } spare)
             return;
 
-        var spareHealth = spare.IsCompletedSuccessfully
-            ? await ClientHealth.ProbeServersAsync(spare.Result, _clock, closing).ConfigureAwait(false)
-            : ClientHealth.None;
+        var spareHealth = ClientHealth.None;
+        if (spare.IsCompletedSuccessfully)
+            spareHealth = await ClientHealth.ProbeServersAsync(spare.Result, _clock, closing).ConfigureAwait(false);
         if (spareHealth.IsHealthy)
             return;
 

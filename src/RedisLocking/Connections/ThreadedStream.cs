@@ -72,7 +72,11 @@ internal sealed class ThreadedStream(Socket socket, Action? onUsed = null) : Net
         base.Dispose(disposing);
     }
 
-    private void OnUsed() => Interlocked.Exchange(ref _onUsed, null)?.Invoke();
+    private void OnUsed()
+    {
+        var callback = Interlocked.Exchange(ref _onUsed, null);
+        callback?.Invoke();
+    }
 
     private void ReadWhileAwaited()
     {
@@ -93,6 +97,7 @@ internal sealed class ThreadedStream(Socket socket, Action? onUsed = null) : Net
         }
     }
 
+    /// <summary>Returns true if a read is waiting to run. Otherwise, the thread must exit, and the next read starts a new one.</summary>
     private bool TakeRead()
     {
         lock (_gate)

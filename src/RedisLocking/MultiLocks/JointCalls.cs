@@ -37,7 +37,8 @@ internal sealed class JointCalls(
         {
             foreach (var redisLock in locks)
             {
-                if (table.TryEnter(redisLock, out var caller, out var knownConflict) is { } coordinator)
+                var coordinator = table.TryEnter(redisLock, out var caller, out var knownConflict);
+                if (coordinator is not null)
                 {
                     participants.Add(new Participant(redisLock, coordinator, caller!));
                     continue;
@@ -73,17 +74,24 @@ internal sealed class JointCalls(
                 participant.LockCoordinator.OnFailure(failure, deadline);
         }
 
-        return rejected ?? JointAttempt.Granted(await GetLeasesAsync(participants).ConfigureAwait(false));
+        if (rejected is not null)
+            return rejected;
+
+        var leases = await GetLeasesAsync(participants).ConfigureAwait(false);
+        return JointAttempt.Granted(leases);
     }
 
-    private static bool SpansMultipleSlots(IReadOnlyList<RedisLock> locks) =>
-        locks.Select(redisLock => KeySpace.GetSlot(redisLock.Name)).Distinct().Skip(1).Any();
+    private static bool SpansMultipleSlots(IReadOnlyList<RedisLock> locks)
+    {
+        var slots = locks.Select(redisLock => KeySpace.GetSlot(redisLock.Name)).Distinct();
+        return slots.Skip(1).Any();
+    }
 
     /// <summary>Sends the call and delivers the result to each coordinator. Returns the conflict if one of the locks is held.</summary>
     private async Task<JointAttempt?> SendAsync(List<Participant> participants, TimeSpan deadline)
     {
         var sent = host.Clock.Now;
-        var reply = (RedisResult[])(await runner.RunAsync(
+        var result = await runner.RunAsync(
             acquire,
             cluster =>
             [
@@ -98,7 +106,8 @@ internal sealed class JointCalls(
                 host.StartedAt.ToUnixTimeMilliseconds(),
                 .. participants.SelectMany(participant => Arguments(participant)),
             ],
-            deadline).ConfigureAwait(false))!;
+            deadline).ConfigureAwait(false);
+        var reply = (RedisResult[])result!;
 
         // The reply starts with 0 and the first fencing token, or with the one-based position of the lock that failed and its remaining TTL.
         // A negative second value indicates an error.

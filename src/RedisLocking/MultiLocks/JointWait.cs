@@ -71,7 +71,9 @@ internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table,
     ILockLease? IValueTaskSource<ILockLease?>.GetResult(short token)
     {
         Unregister();
-        return AddToFlow(_completion.GetResult(token).ToLease(order, Wait, OnConflict));
+        var attempt = _completion.GetResult(token);
+        var lease = attempt.ToLease(order, Wait, OnConflict);
+        return AddToFlow(lease);
     }
 
     ValueTaskSourceStatus IValueTaskSource<ILockLease?>.GetStatus(short token) => _completion.GetStatus(token);
@@ -83,7 +85,8 @@ internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table,
     {
         try
         {
-            if (table.Enqueue(NextLock, isLastAttempt: HasTimedOut, this) is { } rejected)
+            var immediateResult = table.Enqueue(NextLock, isLastAttempt: HasTimedOut, this);
+            if (immediateResult is { } rejected)
                 Complete(rejected);
         }
         catch (Exception failure) when (failure is ObjectDisposedException or LockUnavailableException)

@@ -13,16 +13,26 @@ internal class RedisJointLock(RedisLock[] locks, JointCalls calls) : JointLock(l
 
     private bool HasPendingCleanup => Array.Exists(locks, static redisLock => !redisLock.PendingCleanup.IsCompleted);
 
-    protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        wait == TimeSpan.Zero || IsObserved || locks[0].BelongsToSession || HasPendingCleanup
-            ? base.AcquireInFlowAsync(wait, onConflict, cancellationToken)
-            : WaitAsync(wait, onConflict, Rules.AddEntry(this, wait), cancellationToken);
+    protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        var canWaitDirectly = wait != TimeSpan.Zero && !IsObserved && !locks[0].BelongsToSession && !HasPendingCleanup;
+        if (!canWaitDirectly)
+            return base.AcquireInFlowAsync(wait, onConflict, cancellationToken);
+
+        var entry = Rules.AddEntry(this, wait);
+        return WaitAsync(wait, onConflict, entry, cancellationToken);
+    }
 
     protected override ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
         HasPendingCleanup ? AcquireAfterCleanupAsync(wait, onConflict, cancellationToken) : AcquireNowAsync(wait, onConflict, cancellationToken);
 
-    protected override async ValueTask<JointAttempt> TryAcquireAllAsync(CancellationToken cancellationToken) =>
-        await calls.AcquireAllAsync(locks).ConfigureAwait(false) ?? await AcquireInOrderAsync(cancellationToken).ConfigureAwait(false);
+    protected override async ValueTask<JointAttempt> TryAcquireAllAsync(CancellationToken cancellationToken)
+    {
+        var atomicAttempt = await calls.AcquireAllAsync(locks).ConfigureAwait(false);
+        if (atomicAttempt is { } attempt)
+            return attempt;
+        return await AcquireInOrderAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     private ValueTask<ILockLease?> AcquireNowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
         wait == TimeSpan.Zero || IsObserved
@@ -40,13 +50,17 @@ internal class RedisJointLock(RedisLock[] locks, JointCalls calls) : JointLock(l
     {
         // If this process already holds or waits for the first lock, a single call can't acquire all of them, so join the local queue instead.
         var waiter = new JointWait(locks, Order, calls.Table, wait, onConflict, cancellationToken) { Entry = entry };
-        return calls.Table.TryJoin(locks[Order[0]], waiter)
-            ? waiter.OnJoined(calls.Now)
-            : AcquireAllOrWaitAsync(waiter, new WaitBudget(calls.Time, wait), onConflict, cancellationToken);
+        if (calls.Table.TryJoin(locks[Order[0]], waiter))
+            return waiter.OnJoined(calls.Now);
+        return AcquireAllOrWaitAsync(waiter, new WaitBudget(calls.Time, wait), onConflict, cancellationToken);
     }
 
-    private async ValueTask<ILockLease?> AcquireAllOrWaitAsync(JointWait waiter, WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        await TryAcquireAllBeforeWaitAsync(wait, cancellationToken).ConfigureAwait(false) is { } granted
-            ? waiter.AddToFlow(granted.ToLease(Order, wait.Total, onConflict))
-            : await waiter.Start(wait.Remaining, calls.Now).ConfigureAwait(false);
+    private async ValueTask<ILockLease?> AcquireAllOrWaitAsync(
+        JointWait waiter, WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        var attempt = await TryAcquireAllBeforeWaitAsync(wait, cancellationToken).ConfigureAwait(false);
+        if (attempt is { } granted)
+            return waiter.AddToFlow(granted.ToLease(Order, wait.Total, onConflict));
+        return await waiter.Start(wait.Remaining, calls.Now).ConfigureAwait(false);
+    }
 }

@@ -73,9 +73,12 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             pending.Add(call, alone);
             if (!_waiting.Contains(pending))
                 _waiting.Insert(pending.GoesFirst ? 0 : _waiting.Count, pending);
-            var next = TakeNext_NeedsGate(now, ref late, takesAll: !pending.InBackground && BlockedThread.Current is not null);
+            var isCallerBlocked = !pending.InBackground && BlockedThread.Current is not null;
+            var next = TakeNext_NeedsGate(now, ref late, takesAll: isCallerBlocked);
             pending.StartTimer(now);
-            needsFlush = next is null && !_awaitsFlush && _dispatchesInFlight < maxInFlight && _slowReplies == SlowReplyThreshold;
+
+            var hasNetworkLatency = _slowReplies == SlowReplyThreshold;
+            needsFlush = next is null && !_awaitsFlush && _dispatchesInFlight < maxInFlight && hasNetworkLatency;
             _awaitsFlush |= needsFlush;
             return next;
         }
@@ -124,7 +127,11 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             var now = clock.Now;
             pending.TakeOverdue(now, ref late, ref abandoned);
             if (abandoned is not null)
-                abandoned.ForEach(Remove_NeedsGate);
+            {
+                foreach (var batch in abandoned)
+                    Remove_NeedsGate(batch);
+            }
+
             var next = TakeNext_NeedsGate(now, ref late);
             pending.RestartTimer(now);
             return next;
@@ -140,7 +147,9 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
 
     private ScriptBatch? TakeNext_NeedsGate(TimeSpan now, ref List<BatchedCall>? late, bool takesAll = false)
     {
-        if (_waiting.Count == 0 || !(takesAll || ShouldDispatch_NeedsGate(now)))
+        if (_waiting.Count == 0)
+            return null;
+        if (!takesAll && !ShouldDispatch_NeedsGate(now))
             return null;
 
         var dispatch = new Dispatch { SentAt = now };
@@ -150,8 +159,13 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             var limit = int.MaxValue;
             if (!takesAll && !cluster.IsKnownToBeCluster)
                 limit = dispatch.Calls + (cluster.IsKnown ? pending.CallsInDispatch : 1);
-            while (dispatch.Calls < limit && pending.TakeNext(now, ref late) is { } batch)
+            while (dispatch.Calls < limit)
+            {
+                var batch = pending.TakeNext(now, ref late);
+                if (batch is null)
+                    break;
                 dispatch.Add(batch);
+            }
         }
 
         _waiting.RemoveAll(static pending => pending.WaitingCount == 0);
@@ -167,7 +181,8 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     {
         batch.Pending.Remove(batch);
         var dispatch = batch.Dispatch!;
-        if (!dispatch.Remove(batch))
+        var wasLastBatch = dispatch.Remove(batch);
+        if (!wasLastBatch)
             return;
         _dispatchesInFlight--;
         _callsInFlight -= dispatch.Calls;
@@ -177,8 +192,13 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     {
         if (!cluster.IsKnownToBeStandalone)
             return cluster.IsKnownToBeCluster || _dispatchesInFlight < MaxInFlightUntilProbed;
-        return _dispatchesInFlight < maxInFlight
-            && (_callsInFlight < MinInFlight || WaitingCount_NeedsGate() >= Math.Min(_callsInFlight, FullBatch) || now - _lastDispatch >= MaxDelay);
+        if (_dispatchesInFlight >= maxInFlight)
+            return false;
+        if (_callsInFlight < MinInFlight)
+            return true;
+
+        var hasEnoughQueuedCalls = WaitingCount_NeedsGate() >= Math.Min(_callsInFlight, FullBatch);
+        return hasEnoughQueuedCalls || now - _lastDispatch >= MaxDelay;
     }
 
     private int WaitingCount_NeedsGate()
@@ -217,7 +237,8 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         public bool Remove(ScriptBatch batch)
         {
             batch.Dispatch = null;
-            return --_pendingBatches == 0;
+            _pendingBatches--;
+            return _pendingBatches == 0;
         }
     }
 }

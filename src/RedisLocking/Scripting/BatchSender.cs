@@ -7,6 +7,7 @@ namespace RedisLocking.Scripting;
 /// <summary>Sends the batches for one script to Redis.</summary>
 internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
 {
+    // The release script's reply for a released lock: 1, as an 8-byte big-endian integer.
     private static readonly RedisResult DeletedReply = RedisResult.Create((RedisValue)new byte[] { 0, 0, 0, 0, 0, 0, 0, 1 });
 
     /// <summary>Sends a batch and returns the reply.</summary>
@@ -24,7 +25,8 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         if (script.Script.IsDeleteIfEqual && runner.Delete is { IsAvailable: true } delete && batch.OnlyCall is { IsProbablyUnmarked: true } only)
         {
             batch.IsSent = true;
-            if (await delete.TryDeleteAsync(multiplexer, only.Keys.LockBytes, only.Id).ConfigureAwait(false))
+            var isDeleted = await delete.TryDeleteAsync(multiplexer, only.Keys.LockBytes, only.Id).ConfigureAwait(false);
+            if (isDeleted)
             {
                 runner.OnReplyReceived();
                 return DeletedReply;
@@ -47,9 +49,11 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var database = multiplexer.GetDatabase();
         try
         {
-            var reply = script.InBackground
-                ? await SendWithoutThreadPool(database, batch)
-                : await BlockedThread.Relay(Evaluate(database, batch.Keys, batch.Arguments)).ConfigureAwait(false);
+            RedisResult reply;
+            if (script.InBackground)
+                reply = await SendWithoutThreadPool(database, batch);
+            else
+                reply = await BlockedThread.Relay(Evaluate(database, batch.Keys, batch.Arguments)).ConfigureAwait(false);
             runner.OnReplyReceived();
             return reply;
         }
@@ -103,10 +107,11 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var keys = batch.Keys.ToArray();
         var arguments = batch.Arguments.ToArray();
         var call = Evaluate(database, keys, arguments);
-        return new ReaderAwaitable(HedgedCall.RunAsync(
+        var firstReply = HedgedCall.RunAsync(
             call,
             () => spare.Connected?.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script.Script, keys, arguments), ScriptRunner.OnPrimary),
             runner.Clock,
-            batch.Deadline));
+            batch.Deadline);
+        return new ReaderAwaitable(firstReply);
     }
 }

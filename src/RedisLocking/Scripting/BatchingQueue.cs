@@ -70,7 +70,8 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     public void OnCompleted(ScriptBatch batch)
     {
         using var critical = TimeCritical.EnterIf(_script.InBackground);
-        CompleteOrAwait(Complete(batch));
+        var next = Complete(batch);
+        CompleteOrAwait(next);
     }
 
     void IThreadPoolWorkItem.Execute()
@@ -118,9 +119,15 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
             // Read the link first, because another thread can reuse the batch as soon as it completes.
             var next = batch.Next;
             if (batch.ReplyAwaiter.IsCompleted)
-                next = ScriptBatch.Concat(next, batch.Queue.Complete(batch));
+            {
+                var newlySent = batch.Queue.Complete(batch);
+                next = ScriptBatch.Concat(next, newlySent);
+            }
             else
+            {
                 batch.ReplyAwaiter.UnsafeOnCompleted(batch.OnCompleted);
+            }
+
             batch = next;
         }
     }
@@ -128,7 +135,8 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     [SuppressMessage("Reliability", "CA2012", Justification = "The awaiter is stored, and its result is read once, in Complete.")]
     private void Start(ScriptBatch batch)
     {
-        if (batch.OnlyCall?.Keys.IsMeasured != false)
+        var isMeasured = batch.OnlyCall is not { } only || only.Keys.IsMeasured;
+        if (isMeasured)
             _metrics.RecordBatchSize(_script.Script.Operation, batch.Count);
         batch.ReplyAwaiter = _sender.SendAsync(batch).ConfigureAwait(false).GetAwaiter();
     }

@@ -10,6 +10,9 @@ internal static class HashSlot
 {
     public const int Count = 16384;
 
+    // The length of the longest 32-bit integer in decimal notation, including the sign.
+    private const int MaxInt32Length = 11;
+
     private static readonly ushort[] Crc = CreateCrcTable();
     private static readonly Lazy<string[]> Tags = new(FindTags);
 
@@ -41,7 +44,7 @@ internal static class HashSlot
     private static string[] FindTags()
     {
         var tags = new string[Count];
-        Span<byte> digits = stackalloc byte[11];
+        Span<byte> digits = stackalloc byte[MaxInt32Length];
         for (int number = 0, missing = Count; missing > 0; number++)
         {
             number.TryFormat(digits, out var length, default, CultureInfo.InvariantCulture);
@@ -58,12 +61,13 @@ internal static class HashSlot
     private static ushort[] CreateCrcTable()
     {
         const int polynomial = 0x1021;
+        const int highBit = 0x8000;
         var table = new ushort[256];
         for (var index = 0; index < table.Length; index++)
         {
             var crc = index << 8;
             for (var bit = 0; bit < 8; bit++)
-                crc = (crc & 0x8000) != 0 ? (crc << 1) ^ polynomial : crc << 1;
+                crc = (crc & highBit) != 0 ? (crc << 1) ^ polynomial : crc << 1;
             table[index] = (ushort)crc;
         }
 

@@ -45,7 +45,8 @@ internal sealed class HedgedCall : TaskCompletionSource<RedisResult>
     {
         try
         {
-            TrySetResult(await new ReaderAwaitable(call));
+            var reply = await new ReaderAwaitable(call);
+            TrySetResult(reply);
         }
         catch (Exception error)
         {
@@ -60,8 +61,15 @@ internal sealed class HedgedCall : TaskCompletionSource<RedisResult>
     {
         try
         {
-            if (!Task.IsCompleted && _clock.Now < _deadline && _sendCopy() is { } copy)
-                TrySetResult(await new ReaderAwaitable(copy));
+            if (Task.IsCompleted || _clock.Now >= _deadline)
+                return;
+
+            var copy = _sendCopy();
+            if (copy is null)
+                return;
+
+            var reply = await new ReaderAwaitable(copy);
+            TrySetResult(reply);
         }
         catch (Exception)
         {

@@ -41,6 +41,9 @@ internal sealed class KeySpace(string prefix)
     /// <summary>Gets the prefix of the election channels, which is followed by the key of the lock.</summary>
     public string LeaderChannels { get; } = prefix + ":wake:leader:";
 
+    /// <summary>Gets the index at which the name starts in the key of a lock.</summary>
+    private int NameOffset => prefix.Length + ":{".Length;
+
     public LockKeys ForLock(LockName name) => new(this, name);
 
     /// <summary>
@@ -56,7 +59,7 @@ internal sealed class KeySpace(string prefix)
     public LockKeys ForSessionInSlot(LockName name) => new(this, name) { Lock = $"{prefix}:session:{{{name.Value}}}" };
 
     /// <summary>Returns the keys of the lock that has the specified main key.</summary>
-    public LockKeys FromKey(string lockKey) => new(this, Unescape(lockKey[(prefix.Length + 2)..^1]));
+    public LockKeys FromKey(string lockKey) => new(this, Unescape(lockKey[NameOffset..^1]));
 
     /// <summary>
     /// Returns a pattern that matches the keys of all locks whose names start with <paramref name="namePrefix"/>, which can contain any characters.
@@ -76,11 +79,14 @@ internal sealed class KeySpace(string prefix)
     /// <summary>Returns the keys of a lock, or null if <paramref name="key"/> isn't a lock key.</summary>
     public LockKeys? TryParseLockKey(string key)
     {
-        if (key.Length <= prefix.Length + 3 || !key.EndsWith('}') || key.IndexOf('}', StringComparison.Ordinal) != key.Length - 1)
+        var hasName = key.Length > NameOffset + "}".Length;
+        var endsAtFirstClosingBrace = hasName && key.IndexOf('}', StringComparison.Ordinal) == key.Length - 1;
+        if (!endsAtFirstClosingBrace)
             return null;
+
         try
         {
-            var keys = ForLock(Unescape(key[(prefix.Length + 2)..^1]));
+            var keys = ForLock(Unescape(key[NameOffset..^1]));
             return keys.Lock == key ? keys : null;
         }
         catch (ArgumentException)
@@ -125,15 +131,28 @@ internal sealed class KeySpace(string prefix)
     {
         var escaped = new StringBuilder(text.Length);
         foreach (var character in text)
-            escaped.Append(character is '*' or '?' or '[' or ']' or '\\' ? "\\" : "").Append(character);
+        {
+            if (character is '*' or '?' or '[' or ']' or '\\')
+                escaped.Append('\\');
+            escaped.Append(character);
+        }
+
         return escaped.ToString();
     }
 
-    private static string Unescape(string name) =>
-        name.Replace("%7D", "}", StringComparison.Ordinal).Replace("%7B", "{", StringComparison.Ordinal).Replace("%25", "%", StringComparison.Ordinal);
+    private static string Unescape(string name) => name
+        .Replace("%7D", "}", StringComparison.Ordinal)
+        .Replace("%7B", "{", StringComparison.Ordinal)
+        .Replace("%25", "%", StringComparison.Ordinal);
 
-    private static string Escape(string name) =>
-        name.AsSpan().IndexOfAny("%{}") < 0
-            ? name
-            : name.Replace("%", "%25", StringComparison.Ordinal).Replace("{", "%7B", StringComparison.Ordinal).Replace("}", "%7D", StringComparison.Ordinal);
+    private static string Escape(string name)
+    {
+        if (name.AsSpan().IndexOfAny("%{}") < 0)
+            return name;
+
+        return name
+            .Replace("%", "%25", StringComparison.Ordinal)
+            .Replace("{", "%7B", StringComparison.Ordinal)
+            .Replace("}", "%7D", StringComparison.Ordinal);
+    }
 }

@@ -42,7 +42,11 @@ internal sealed class NativeDelete(KeySpace keys)
     /// <summary>Starts a probe in the background if one is due. The previous result is used until it completes.</summary>
     public void Refresh(IConnectionMultiplexer client)
     {
-        if (_needsProbe && !Interlocked.Exchange(ref _isProbing, true))
+        if (!_needsProbe)
+            return;
+
+        var wasProbing = Interlocked.Exchange(ref _isProbing, true);
+        if (!wasProbing)
             _ = RefreshAsync(client);
     }
 
@@ -52,14 +56,18 @@ internal sealed class NativeDelete(KeySpace keys)
     {
         if (_command is not { } command)
             return false;
-        var isSkipped = _callsToSkip > 0 && Interlocked.Decrement(ref _callsToSkip) >= 0;
-        if (isSkipped)
-            return false;
+        if (_callsToSkip > 0)
+        {
+            var remainingSkips = Interlocked.Decrement(ref _callsToSkip);
+            if (remainingSkips >= 0)
+                return false;
+        }
 
         try
         {
             var call = client.GetDatabase().ExecuteAsync(command.Name, command.Arguments(key, value), ScriptRunner.OnPrimary);
-            if ((long)await BlockedThread.Relay(call).ConfigureAwait(false) == 1)
+            var deletedKeys = (long)await BlockedThread.Relay(call).ConfigureAwait(false);
+            if (deletedKeys == 1)
                 return true;
             _callsToSkip = SkipCountAfterMiss;
         }
@@ -102,11 +110,16 @@ internal sealed class NativeDelete(KeySpace keys)
     {
         // A server that doesn't have these commands responds without an error.
         var described = await SendAsync(client, "COMMAND", (object[])["INFO", .. KnownCommands.Select(command => command.Name)]).ConfigureAwait(false);
-        if (KnownCommands.Where((_, index) => index < described.Length && !described[index].IsNull).FirstOrDefault() is not { } found)
+        var found = KnownCommands
+            .Where((_, index) => index < described.Length && !described[index].IsNull)
+            .FirstOrDefault();
+        if (found is null)
             return null;
 
         RedisValue[] call = found.Condition is null ? [found.Name, ""] : [found.Name, found.Condition, ""];
-        if ((long)await SendAsync(client, "EVAL", ScriptRunner.GetEvalArguments(DeniedScript, [keys.Missing], call)).ConfigureAwait(false) == 1)
+        var reply = await SendAsync(client, "EVAL", ScriptRunner.GetEvalArguments(DeniedScript, [keys.Missing], call)).ConfigureAwait(false);
+        var isDenied = (long)reply == 1;
+        if (isDenied)
             return null;
 
         // Only an actual call shows whether the client and any proxy allow the command.

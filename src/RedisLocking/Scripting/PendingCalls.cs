@@ -57,7 +57,8 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
             if (AbandonedAt(batch) > now)
                 continue;
             batch.IsAbandoned = true;
-            (abandoned ??= []).Add(batch);
+            abandoned ??= [];
+            abandoned.Add(batch);
         }
 
         _waiting.TakeLate(now, ref late);
@@ -83,7 +84,8 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
         {
             // A batch that hasn't been sent yet can still be sent until its deadline.
             var end = batch.Deadline + Grace > now ? batch.Deadline + Grace : AbandonedAt(batch);
-            next = next is null || end < next ? end : next;
+            if (next is null || end < next)
+                next = end;
         }
 
         if (next is { } due)

@@ -27,7 +27,8 @@ internal sealed class RedisScript
 
     private RedisScript(List<ScriptFile> files, RedisScript? flagged = null)
     {
-        _files = flagged is null && files.Exists(file => file.TouchesUndeclaredKeys) ? [Flag, .. files] : files;
+        var needsFlag = flagged is null && files.Exists(file => file.TouchesUndeclaredKeys);
+        _files = needsFlag ? [Flag, .. files] : files;
         Flagged = flagged;
         Name = files[^1].Name;
         ChecksMembership = files.Exists(file => file.Name == "Scripting/member.lua");
@@ -112,8 +113,11 @@ internal sealed class RedisScript
     /// <summary>
     /// Loads a script that grants locks. With a hold-off, a server that was started, flushed or promoted grants no locks for that duration.
     /// </summary>
-    public static RedisScript LoadGranting(TimeSpan? holdOff, string file, params ReadOnlySpan<string> variants) =>
-        Loaded.GetOrAdd((holdOff, string.Join(' ', [.. variants, file])), static key => Assemble(key.HoldOff, key.Files.Split(' ')));
+    public static RedisScript LoadGranting(TimeSpan? holdOff, string file, params ReadOnlySpan<string> variants)
+    {
+        var fileNames = string.Join(' ', [.. variants, file]);
+        return Loaded.GetOrAdd((holdOff, fileNames), static key => Assemble(key.HoldOff, key.Files.Split(' ')));
+    }
 
     /// <summary>Loads a frequently used script, preceded by a fast path for a single lock.</summary>
     /// <remarks>

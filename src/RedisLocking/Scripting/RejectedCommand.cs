@@ -17,11 +17,20 @@ internal static partial class RejectedCommand
         if (CommandNameRegex().Match(error) is { Success: true } named)
             return named.Groups["name"].Value.ToLowerInvariant();
 
-        if (LocationRegex().Match(error) is not { Success: true } location || RedisScript.Find(location.Groups["hash"].Value) is not { } script)
+        var location = LocationRegex().Match(error);
+        if (!location.Success)
             return null;
+
+        var script = RedisScript.Find(location.Groups["hash"].Value);
+        if (script is null)
+            return null;
+
         var line = script.GetLine(int.Parse(location.Groups["line"].ValueSpan, CultureInfo.InvariantCulture));
-        var commands = CallRegex().Matches(line).Select(call => call.Groups["name"].Value.ToLowerInvariant()).Distinct(StringComparer.Ordinal);
-        return string.Join(" or ", commands) is { Length: > 0 } names ? names : null;
+        var commands = CallRegex().Matches(line)
+            .Select(call => call.Groups["name"].Value.ToLowerInvariant())
+            .Distinct(StringComparer.Ordinal);
+        var names = string.Join(" or ", commands);
+        return names.Length > 0 ? names : null;
     }
 
     [GeneratedRegex("'(?<name>[A-Za-z|]+)' command", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]

@@ -100,7 +100,8 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         }
         finally
         {
-            _copies.ForEach(AbandonedTasks.IgnoreFailure);
+            foreach (var copy in _copies)
+                copy.IgnoreFailure();
         }
     }
 
@@ -136,10 +137,15 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
 
         // Send a copy on every second attempt, even if a timer fires slightly early.
         _nextCopyAt = Now + (1.5 * resender.AttemptTimeout);
-        _copies.Add(isScriptUnknown || resender.TryMarkFirstUse(script)
+        var needsScriptText = isScriptUnknown;
+        if (!needsScriptText)
+            needsScriptText = resender.TryMarkFirstUse(script);
+
+        var copy = needsScriptText
             ? database.ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script, keys, arguments), ScriptRunner.OnPrimary)
-            : database.ScriptEvaluateAsync(script.Hash, keys, arguments, ScriptRunner.OnPrimary));
-        OnSent?.Invoke(_copies[^1]);
+            : database.ScriptEvaluateAsync(script.Hash, keys, arguments, ScriptRunner.OnPrimary);
+        _copies.Add(copy);
+        OnSent?.Invoke(copy);
     }
 
     // Store the ArgumentException, because the runner would treat the caller's error as a client failure.

@@ -36,12 +36,13 @@ internal sealed class Rounds<TRequest, TReply>(int maxRequests, Func<IServer, Li
 
     private async Task RunAsync(IServer server, List<PendingRequest> round)
     {
-        for (; round.Count > 0; round = TakeNext(server))
+        while (round.Count > 0)
         {
             var replies = Send(server, round);
             await ((Task)Task.WhenAll(replies)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             foreach (var (pending, reply) in round.Zip(replies))
                 pending.SetFromTask(reply);
+            round = TakeNext(server);
         }
     }
 

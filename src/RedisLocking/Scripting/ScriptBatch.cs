@@ -74,22 +74,31 @@ internal sealed class ScriptBatch
     }
 
     /// <summary>Returns whether the call can be added to this batch.</summary>
-    public bool CanAdd(BatchedCall call) =>
-        Count == 0 || (Count < _script.MaxLocksPerCall && (_script.SupportsMixedTtls || call.Terms == _calls[0].Terms));
+    public bool CanAdd(BatchedCall call)
+    {
+        if (Count == 0)
+            return true;
+        if (Count >= _script.MaxLocksPerCall)
+            return false;
+        return _script.SupportsMixedTtls || call.Terms == _calls[0].Terms;
+    }
 
     public void Add(BatchedCall call)
     {
         if (Count == 0)
             Deadline = call.Deadline;
-        _calls[Count++] = call;
+        var index = Count;
+        Count++;
+        _calls[index] = call;
         _hasMixedTerms |= _script.SupportsMixedTtls && call.Terms != _calls[0].Terms;
     }
 
+    /// <summary>Fills in <see cref="Keys"/> and <see cref="Arguments"/>, and notifies each call that it's about to be sent.</summary>
     public void Fill(ScriptRunner runner, bool cluster, TimeSpan now)
     {
         var keys = Keys;
         var firstTtl = _script.ArgumentCount(Count);
-        var arguments = _hasMixedTerms ? new RedisValue[firstTtl + Count] : _arguments[Count] ??= new RedisValue[firstTtl];
+        var arguments = _hasMixedTerms ? new RedisValue[firstTtl + Count] : GetPooledArguments(firstTtl);
         Arguments = arguments;
         var firstLock = _script.TakesToken ? 1 : 0;
         if (_script.TakesToken)
@@ -117,7 +126,9 @@ internal sealed class ScriptBatch
     public bool IsValidReply(byte[]? replies)
     {
         var (numbers, rest) = Math.DivRem(replies?.Length ?? 0, sizeof(long));
-        return (numbers == 1 || numbers == Count) && rest is 0 or sizeof(ushort);
+        var hasValidCount = numbers == 1 || numbers == Count;
+        var hasValidSuffix = rest is 0 or sizeof(ushort);
+        return hasValidCount && hasValidSuffix;
     }
 
     /// <summary>
@@ -161,4 +172,6 @@ internal sealed class ScriptBatch
         Array.Clear(_calls, 0, Count);
         Count = 0;
     }
+
+    private RedisValue[] GetPooledArguments(int length) => _arguments[Count] ??= new RedisValue[length];
 }

@@ -29,17 +29,21 @@ internal sealed partial record ScriptFile(string Name, string Text)
             if (neededBy.Contains(name, StringComparer.Ordinal))
                 throw Invalid(path, "needs itself");
 
-            var added = new ScriptFile(name, read(name) ?? throw Invalid(path, "is not embedded"));
+            var text = read(name) ?? throw Invalid(path, "is not embedded");
+            var added = new ScriptFile(name, text);
             var overridden = added.GetListedFiles("Overrides");
             foreach (var needed in overridden.Concat(added.GetListedFiles("Needs")))
                 Add(needed, path);
 
             // A Lua function keeps calling the local that was visible where it was defined.
-            if (files.Find(file => overridden.Any(other => file.GetListedFiles("Needs").Contains(other, StringComparer.Ordinal))) is { } earlier)
-                throw Invalid(path, $"comes after {earlier.Name}, which would not see its override");
+            var dependent = files.Find(file => overridden.Any(file.DependsOn));
+            if (dependent is not null)
+                throw Invalid(path, $"comes after {dependent.Name}, which would not see its override");
             files.Add(added);
         }
     }
+
+    private bool DependsOn(string fileName) => GetListedFiles("Needs").Contains(fileName, StringComparer.Ordinal);
 
     private string[] GetListedFiles(string keyword)
     {

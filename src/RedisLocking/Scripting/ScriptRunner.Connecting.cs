@@ -10,8 +10,12 @@ internal sealed partial class ScriptRunner
 
     /// <summary>Waits until the connection is open and it's known whether the server is a Cluster.</summary>
     /// <exception cref="StoreFailure">The deadline passed first.</exception>
-    public ValueTask<IConnectionMultiplexer> OpenAsync(TimeSpan deadline) =>
-        connection.Cluster.IsKnown ? ConnectAsync(deadline) : new(ProbeSlotsAsync(deadline));
+    public ValueTask<IConnectionMultiplexer> OpenAsync(TimeSpan deadline)
+    {
+        if (connection.Cluster.IsKnown)
+            return ConnectAsync(deadline);
+        return new(ProbeSlotsAsync(deadline));
+    }
 
     private async Task<IConnectionMultiplexer> ProbeSlotsAsync(TimeSpan deadline)
     {
@@ -62,9 +66,7 @@ internal sealed partial class ScriptRunner
             }
             catch (TimeoutException error)
             {
-                var diagnosis = connection.Diagnosis ?? LastTransientError ?? ThreadPoolProbe.Starvation
-                    ?? "there is no connection to Redis yet (check the address, or increase OperationDeadline if connecting is slow)";
-                throw new StoreFailure(diagnosis, mayHaveRun: false, error);
+                throw new StoreFailure(DescribeConnectTimeout(), mayHaveRun: false, error);
             }
             catch (Exception error) when (ServerErrors.IsTransient(error))
             {
@@ -82,5 +84,15 @@ internal sealed partial class ScriptRunner
             await PauseAsync(change, deadline, deadline - startedAt, reason).ConfigureAwait(false);
             opening = connection.OpenAsync();
         }
+    }
+
+    /// <summary>Returns the most specific known reason why the connection wasn't opened in time.</summary>
+    private string DescribeConnectTimeout()
+    {
+        if (connection.Diagnosis is { } diagnosis)
+            return diagnosis;
+        if (LastTransientError is { } transientError)
+            return transientError;
+        return ThreadPoolProbe.Starvation ?? "there is no connection to Redis yet (check the address, or increase OperationDeadline if connecting is slow)";
     }
 }

@@ -80,7 +80,12 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
             var wasCluster = connection.Cluster.IsKnownToBeCluster;
             try
             {
-                var multiplexer = needsLayout ? await OpenAsync(deadline).ConfigureAwait(false) : await ConnectAsync(deadline).ConfigureAwait(false);
+                IConnectionMultiplexer multiplexer;
+                if (needsLayout)
+                    multiplexer = await OpenAsync(deadline).ConfigureAwait(false);
+                else
+                    multiplexer = await ConnectAsync(deadline).ConfigureAwait(false);
+
                 ThrowIfLate(clock.Now, deadline);
                 var reply = await send(multiplexer, call).ConfigureAwait(false);
                 OnReplyReceived();
@@ -136,7 +141,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         cluster && connection.Cluster.NeedsEqualTags ? keys.GetLockCounter(name) : keys.GetCounter(name, cluster);
 
     /// <summary>
-    /// Throws if the deadline has passed. Call this method before sending anything, because after the deadline, the caller might
+    /// Throws if the deadline has passed. This check must precede every send, because after the deadline, the caller might
     /// already have cleaned up or retried.
     /// </summary>
     /// <exception cref="StoreFailure">The deadline has passed.</exception>
@@ -146,16 +151,20 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
             throw CreateTimeoutFailure(mayHaveRun: false);
     }
 
-    public StoreFailure CreateTimeoutFailure(bool mayHaveRun) =>
-        new(LastTransientError ?? connection.Diagnosis ?? ServerErrors.TimeoutReason, mayHaveRun, innerException: null);
+    /// <summary>Creates the failure for a call that timed out, with the most specific reason that is known.</summary>
+    public StoreFailure CreateTimeoutFailure(bool mayHaveRun)
+    {
+        var knownCause = LastTransientError ?? connection.Diagnosis;
+        return new StoreFailure(knownCause ?? ServerErrors.TimeoutReason, mayHaveRun, innerException: null);
+    }
 
     /// <summary>Called when a script has returned a reply.</summary>
     public void OnReplyReceived() => LastTransientError = null;
 
     private Task<RedisResult> SendFromThisThreadAsync(
-        IConnectionMultiplexer first, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
+        IConnectionMultiplexer mainClient, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
     {
-        var client = connection.SelectClient(first);
+        var client = connection.SelectClient(mainClient);
         var reply = SendAsync(client, script, keys, arguments, deadline);
 
         // Send a leave through both clients, so that the waiter's next call can't overtake it and find the old queue entry, regardless of which
@@ -163,16 +172,23 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         if (connection.Spare is not { WasRequested: true } spare || !script.IsLeave)
             return reply;
 
-        var other = client == first ? spare.FindSubstitute(first) : first;
-        return other is null ? reply : CombineLeavesAsync(reply, SendAsync(other, script, keys, arguments, deadline));
+        var otherClient = client == mainClient ? spare.FindSubstitute(mainClient) : mainClient;
+        if (otherClient is null)
+            return reply;
+
+        var copy = SendAsync(otherClient, script, keys, arguments, deadline);
+        return CombineLeavesAsync(reply, copy);
     }
 
-    // Only the call that runs first finds the ID.
+    // Only the leave that runs first finds the waiter's ID, so the copy's reply is used if the original call didn't find it.
     private static async Task<RedisResult> CombineLeavesAsync(Task<RedisResult> call, Task<RedisResult> copy)
     {
         copy.IgnoreFailure();
         var reply = await call.ConfigureAwait(false);
-        return (long)reply == 1 ? reply : await copy.ConfigureAwait(false);
+        var foundId = (long)reply == 1;
+        if (foundId)
+            return reply;
+        return await copy.ConfigureAwait(false);
     }
 
     private Task<RedisResult> SendAsync(IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline) =>
@@ -223,13 +239,15 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         var database = multiplexer.GetDatabase();
         try
         {
-            return await WaitForReplyAsync(database.ScriptEvaluateAsync(script.Hash, keys, arguments, OnPrimary), deadline).ConfigureAwait(false);
+            var callByHash = database.ScriptEvaluateAsync(script.Hash, keys, arguments, OnPrimary);
+            return await WaitForReplyAsync(callByHash, deadline).ConfigureAwait(false);
         }
         catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
         {
             // EVAL also caches the script. This happens only after a restart or a SCRIPT FLUSH, or if Redis 7.4 or later has evicted the script.
             ThrowIfLate(clock.Now, deadline);
-            return await WaitForReplyAsync(database.ExecuteAsync("EVAL", GetEvalArguments(script, keys, arguments), OnPrimary), deadline).ConfigureAwait(false);
+            var callWithText = database.ExecuteAsync("EVAL", GetEvalArguments(script, keys, arguments), OnPrimary);
+            return await WaitForReplyAsync(callWithText, deadline).ConfigureAwait(false);
         }
     }
 
@@ -260,8 +278,11 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     private async Task PauseAsync(Task change, TimeSpan deadline)
     {
         var remaining = GetRemaining(deadline);
-        if (remaining > TimeSpan.Zero)
-            await Task.WhenAny(Task.Delay(remaining < RetryDelay ? remaining : RetryDelay, clock.Provider), change).ConfigureAwait(false);
+        if (remaining <= TimeSpan.Zero)
+            return;
+
+        var delay = remaining < RetryDelay ? remaining : RetryDelay;
+        await Task.WhenAny(Task.Delay(delay, clock.Provider), change).ConfigureAwait(false);
     }
 
     private async Task PauseAsync(Task change, TimeSpan deadline, TimeSpan timeout, string reason)

@@ -18,7 +18,11 @@ internal sealed class ServerIdentity
     public ServerIdentity(ScriptRunner runner)
     {
         _runner = runner;
-        _reads = new(int.MaxValue, (server, deadlines) => Enumerable.Repeat(ReadAsync(server, deadlines.Max()), deadlines.Count));
+        _reads = new(maxRequests: int.MaxValue, (server, deadlines) =>
+        {
+            var sharedRead = ReadAsync(server, deadlines.Max());
+            return Enumerable.Repeat(sharedRead, deadlines.Count);
+        });
     }
 
     /// <summary>
@@ -55,7 +59,7 @@ internal sealed class ServerIdentity
         return reply;
     }
 
-    // The script has already run, so no error here can look like a rejection, which would make the runner retry it.
+    // The script has already run, so errors are wrapped. The runner would otherwise treat them as a rejection and retry the script.
     private async Task<string> ReadAfterAsync(IConnectionMultiplexer client, RedisKey key, TimeSpan deadline)
     {
         try

@@ -13,22 +13,35 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
 {
     private bool _isRefreshing;
 
+    private enum ProbeResult
+    {
+        /// <summary>The server ran the script.</summary>
+        Accepted,
+
+        /// <summary>The server rejected the script, because its keys are in different hash slots.</summary>
+        CrossSlot,
+
+        /// <summary>The Redis user lacks the permission to run the probe.</summary>
+        Denied,
+    }
+
     /// <summary>Probes the server and stores the result, even if the caller has stopped waiting. The probe reads and writes no data.</summary>
     public async Task<IConnectionMultiplexer> ProbeAsync(IConnectionMultiplexer client)
     {
-        // A Redis user without permission for the probe keys might still be allowed to make the real calls. If the server has hash slots, it rejects
-        // the first of those calls.
         if (ClientView.RecognizesCluster(client))
         {
             cluster.SetResult(isCluster: true);
             return client;
         }
 
-        var hasSlots = await RejectsAsync(client, keys.InTwoSlots).ConfigureAwait(false) ?? cluster.IsKnownToBeCluster;
+        // A Redis user without permission for the probe keys might still be allowed to make the real calls. If the server has hash slots, it rejects
+        // the first of those calls.
+        var twoSlotsResult = await SendProbeAsync(client, keys.InTwoSlots).ConfigureAwait(false);
+        var hasSlots = twoSlotsResult == ProbeResult.Denied ? cluster.IsKnownToBeCluster : twoSlotsResult == ProbeResult.CrossSlot;
         if (hasSlots)
         {
-            var needsEqualTags = await RejectsAsync(client, keys.InOneSlot).ConfigureAwait(false) ?? false;
-            cluster.SetResult(isCluster: true, needsEqualTags);
+            var oneSlotResult = await SendProbeAsync(client, keys.InOneSlot).ConfigureAwait(false);
+            cluster.SetResult(isCluster: true, needsEqualTags: oneSlotResult == ProbeResult.CrossSlot);
         }
         else
         {
@@ -43,8 +56,12 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
     /// </summary>
     public void Refresh(IConnectionMultiplexer client)
     {
+        if (!cluster.IsRefreshRequested)
+            return;
+
         // Run one probe at a time, so that the result from a previous server can't overwrite the result from a later one.
-        if (cluster.IsRefreshRequested && !Interlocked.Exchange(ref _isRefreshing, true))
+        var wasRefreshing = Interlocked.Exchange(ref _isRefreshing, true);
+        if (!wasRefreshing)
             _ = RefreshAsync(client);
     }
 
@@ -52,7 +69,8 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
     {
         try
         {
-            if (cluster.TakeRefreshRequest() && (cluster.IsKnownToBeCluster || ClientView.RecognizesCluster(client)))
+            var isRequested = cluster.TakeRefreshRequest();
+            if (isRequested && (cluster.IsKnownToBeCluster || ClientView.RecognizesCluster(client)))
                 await ProbeAsync(client).ConfigureAwait(false);
         }
         catch (Exception error)
@@ -67,19 +85,19 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
         }
     }
 
-    /// <summary>Returns whether the server rejects a script that uses the keys together, or null if the Redis user lacks permission.</summary>
-    private static async Task<bool?> RejectsAsync(IConnectionMultiplexer client, RedisKey[] probeKeys)
+    /// <summary>Sends a script that declares all of the keys without accessing them.</summary>
+    private static async Task<ProbeResult> SendProbeAsync(IConnectionMultiplexer client, RedisKey[] probeKeys)
     {
         try
         {
             object[] arguments = ["return 1", probeKeys.Length, .. probeKeys.Cast<object>()];
             var call = client.GetDatabase().ExecuteAsync("EVAL", arguments, ScriptRunner.OnPrimary);
             await BlockedThread.Relay(call).ConfigureAwait(false);
-            return false;
+            return ProbeResult.Accepted;
         }
         catch (Exception error) when (ServerErrors.IsCrossSlot(error))
         {
-            return true;
+            return ProbeResult.CrossSlot;
         }
         catch (RedisCommandException error) when (client.GetServers().Any(static server => server.ServerType == ServerType.Twemproxy))
         {
@@ -89,7 +107,7 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
         }
         catch (Exception error) when (ServerErrors.IsMissingPermission(error))
         {
-            return null;
+            return ProbeResult.Denied;
         }
     }
 }

@@ -11,18 +11,25 @@ internal sealed class WaitingCalls
     private readonly Queue<BatchedCall> _batched = new();
     private readonly Queue<BatchedCall> _alone = new();
 
+    /// <summary>Gets the earliest deadline of the calls at the front of the two queues, or null if both are empty.</summary>
     public TimeSpan? OldestDeadline
     {
         get
         {
             TimeSpan? oldest = _batched.TryPeek(out var first) ? first.Deadline : null;
-            return _alone.TryPeek(out var alone) && !(oldest < alone.Deadline) ? alone.Deadline : oldest;
+            if (!_alone.TryPeek(out var alone))
+                return oldest;
+            return oldest < alone.Deadline ? oldest : alone.Deadline;
         }
     }
 
     public int Count => _batched.Count + _alone.Count;
 
-    public void Add(BatchedCall call, bool alone) => (alone ? _alone : _batched).Enqueue(call);
+    public void Add(BatchedCall call, bool alone)
+    {
+        var queue = alone ? _alone : _batched;
+        queue.Enqueue(call);
+    }
 
     /// <summary>Removes the calls that are too close to their deadline to be sent, and adds them to <paramref name="late"/>.</summary>
     public void TakeLate(TimeSpan now, ref List<BatchedCall>? late)
@@ -37,24 +44,37 @@ internal sealed class WaitingCalls
         goesAlone = SkipToNeededCall(_alone);
         if (goesAlone)
             next = _alone.Dequeue();
+        else if (SkipToNeededCall(_batched))
+            next = _batched.Dequeue();
         else
-            next = SkipToNeededCall(_batched) ? _batched.Dequeue() : null;
+            next = null;
         return next is not null;
     }
 
     /// <summary>Moves calls to the batch until the batch can't accept the next one.</summary>
     public void FillUp(ScriptBatch batch)
     {
-        while (SkipToNeededCall(_batched) && batch.CanAdd(_batched.Peek()))
-            batch.Add(_batched.Dequeue());
+        while (SkipToNeededCall(_batched))
+        {
+            if (!batch.CanAdd(_batched.Peek()))
+                return;
+
+            var call = _batched.Dequeue();
+            batch.Add(call);
+        }
     }
 
     private static void TakeLate(Queue<BatchedCall> queue, TimeSpan now, ref List<BatchedCall>? late)
     {
         while (queue.TryPeek(out var oldest) && oldest.Deadline - ScriptRunner.MinAttemptTime <= now)
-            (late ??= []).Add(queue.Dequeue());
+        {
+            late ??= [];
+            queue.Dequeue();
+            late.Add(oldest);
+        }
     }
 
+    /// <summary>Drops the calls at the front of the queue that are no longer needed. Returns true if a call remains.</summary>
     private static bool SkipToNeededCall(Queue<BatchedCall> queue)
     {
         while (queue.TryPeek(out var first))

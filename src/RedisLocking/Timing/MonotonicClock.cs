@@ -34,6 +34,7 @@ internal sealed class MonotonicClock
     {
     }
 
+    /// <summary>Initializes a new instance of the <see cref="MonotonicClock"/> class.</summary>
     /// <param name="time">The application's clock.</param>
     /// <param name="machine">The machine's clock.</param>
     public MonotonicClock(TimeProvider time, TimeProvider machine)

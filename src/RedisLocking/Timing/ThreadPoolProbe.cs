@@ -37,13 +37,17 @@ internal sealed class ThreadPoolProbe : IThreadPoolWorkItem
         {
             if (Volatile.Read(ref _latest) is { _hasRun: false } waiting && waiting.Age >= StarvationThreshold)
                 return waiting.Age;
-            return _lastStarved is { } late && late.Age - late._delay < StarvationThreshold ? late._delay : null;
+            if (_lastStarved is not { } starved)
+                return null;
+
+            var timeSinceRun = starved.Age - starved._delay;
+            return timeSinceRun < StarvationThreshold ? starved._delay : null;
         }
     }
 
     private TimeSpan Age => TimeProvider.System.GetElapsedTime(_queuedAt);
 
-    /// <summary>Starts a measurement, unless one is pending or recent. Call this method while a reply is being awaited.</summary>
+    /// <summary>Starts a measurement, unless one is pending or recent. Called while a reply is being awaited.</summary>
     public static void Start()
     {
         var latest = Volatile.Read(ref _latest);
@@ -51,7 +55,8 @@ internal sealed class ThreadPoolProbe : IThreadPoolWorkItem
             return;
 
         var next = new ThreadPoolProbe();
-        if (Interlocked.CompareExchange(ref _latest, next, latest) == latest)
+        var previous = Interlocked.CompareExchange(ref _latest, next, latest);
+        if (previous == latest)
             ThreadPool.UnsafeQueueUserWorkItem(next, preferLocal: false);
     }
 

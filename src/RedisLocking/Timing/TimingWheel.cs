@@ -11,6 +11,7 @@ namespace RedisLocking.Timing;
 internal sealed class TimingWheel : IDisposable
 {
     private const int Slots = 512;
+    private const int BitsPerWord = 64;
     private const long TicksPerSlot = 5 * TimeSpan.TicksPerMillisecond;
 
     // A timer doesn't advance while the machine is suspended. This is the longest that the wheel takes to detect the elapsed time after resuming.
@@ -20,7 +21,7 @@ internal sealed class TimingWheel : IDisposable
     private readonly MonotonicClock _clock;
     private readonly ITimer _timer;
     private readonly IScheduled?[] _heads = new IScheduled?[Slots];
-    private readonly ulong[] _occupied = new ulong[Slots / 64];
+    private readonly ulong[] _occupied = new ulong[Slots / BitsPerWord];
     private readonly List<IScheduled> _due = [];
     private long _lastTick;
     private long _armedTick = long.MaxValue;
@@ -147,21 +148,24 @@ internal sealed class TimingWheel : IDisposable
         _timer.Change(TimeSpan.FromMilliseconds(milliseconds), Timeout.InfiniteTimeSpan);
     }
 
+    /// <summary>Returns the first tick, starting at <paramref name="from"/>, whose slot has an entry, or null if the wheel is empty.</summary>
     private long? NextOccupied(long from)
     {
         var start = (int)(from % Slots);
+
+        // The word that contains the start is read twice: first the slots from the start on, and after a full rotation, the slots before it.
         for (var word = 0; word <= _occupied.Length; word++)
         {
-            var index = ((start / 64) + word) % _occupied.Length;
+            var index = ((start / BitsPerWord) + word) % _occupied.Length;
             var bits = _occupied[index];
             if (word == 0)
-                bits &= ulong.MaxValue << (start % 64);
+                bits &= ulong.MaxValue << (start % BitsPerWord);
             else if (word == _occupied.Length)
-                bits &= ~(ulong.MaxValue << (start % 64));
+                bits &= ~(ulong.MaxValue << (start % BitsPerWord));
             if (bits == 0)
                 continue;
 
-            var slot = (index * 64) + BitOperations.TrailingZeroCount(bits);
+            var slot = (index * BitsPerWord) + BitOperations.TrailingZeroCount(bits);
             return from + ((slot - start + Slots) % Slots);
         }
 
@@ -178,7 +182,7 @@ internal sealed class TimingWheel : IDisposable
         if (links.Next is { } next)
             next.Links.Previous = entry;
         _heads[slot] = entry;
-        _occupied[slot / 64] |= 1UL << (slot % 64);
+        _occupied[slot / BitsPerWord] |= 1UL << (slot % BitsPerWord);
     }
 
     private void Unlink(IScheduled entry)
@@ -195,7 +199,7 @@ internal sealed class TimingWheel : IDisposable
         else
             _heads[slot] = links.Next;
         if (_heads[slot] is null)
-            _occupied[slot / 64] &= ~(1UL << (slot % 64));
+            _occupied[slot / BitsPerWord] &= ~(1UL << (slot % BitsPerWord));
         links = default;
     }
 }
