@@ -14,22 +14,22 @@ internal sealed class ClientHealth
     /// <summary>Gets the result for a client that couldn't be created.</summary>
     public static ClientHealth None { get; } = new();
 
-    /// <summary>Gets whether a server responded as a primary.</summary>
+    /// <summary>Gets a value indicating whether a server responded as a primary.</summary>
     public bool HasPrimary { get; private set; }
 
-    /// <summary>Gets whether at least one server responded, but none as a primary.</summary>
+    /// <summary>Gets a value indicating whether at least one server responded, but none as a primary.</summary>
     public bool HasOnlyReplicas => !HasPrimary && _responsive.Any(static name => name != Messages);
 
     /// <inheritdoc cref="ClientView.MissesCluster"/>
     public bool MissesCluster { get; private set; }
 
     /// <summary>
-    /// Gets whether the client treats a primary as a replica, and therefore sends it no scripts. The client checks the role of a Cluster node
-    /// that isn't in its connection string only once a minute.
+    /// Gets a value indicating whether the client treats a primary as a replica, and therefore sends it no scripts. The client checks the role of a
+    /// Cluster node that isn't in its connection string only once a minute.
     /// </summary>
     public bool MissesPromotion { get; private set; }
 
-    /// <summary>Gets whether the client has no problem that a new client could solve.</summary>
+    /// <summary>Gets a value indicating whether the client has no problem that a new client could solve.</summary>
     public bool IsHealthy => _allResponded && HasPrimary && !HasStaleTopology;
 
     private bool HasStaleTopology => MissesCluster || MissesPromotion;

@@ -20,18 +20,20 @@ internal sealed class ClusterDetection
     /// <summary>Gets or sets the callback for when a server that had no hash slots is found to have them.</summary>
     public Action? OnGainedSlots { get; set; }
 
-    /// <summary>Gets whether the detection has completed at least once.</summary>
+    /// <summary>Gets a value indicating whether the detection has completed at least once.</summary>
     public bool IsKnown => _mode is not Mode.Unknown;
 
-    /// <summary>Gets whether the server is known not to be a Cluster. This is false until the detection completes.</summary>
+    /// <summary>Gets a value indicating whether the server is known not to be a Cluster. This is false until the detection completes.</summary>
     public bool IsKnownToBeStandalone => _mode is Mode.Standalone;
 
     public bool IsKnownToBeCluster => _mode is Mode.Cluster or Mode.ClusterWithEqualTags;
 
-    /// <summary>Gets whether the server uses its own hash function, so that only keys with equal hash tags are guaranteed to be together.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the server uses its own hash function, so that only keys with equal hash tags are guaranteed to be together.
+    /// </summary>
     public bool NeedsEqualTags => _mode is Mode.ClusterWithEqualTags;
 
-    /// <summary>Gets whether <see cref="RequestRefresh"/> was called since the last detection started.</summary>
+    /// <summary>Gets a value indicating whether <see cref="RequestRefresh"/> was called since the last detection started.</summary>
     public bool IsRefreshRequested => _isRefreshRequested;
 
     public void SetResult(bool isCluster, bool needsEqualTags = false)

@@ -18,8 +18,8 @@ internal sealed class PrimaryCandidate(ClientFactory factory) : IAsyncDisposable
     public IConnectionMultiplexer Multiplexer => _connecting.Result;
 
     /// <summary>
-    /// Gets whether the first connection attempt has completed and the client is now disconnected. When a Sentinel promotes a server, it closes
-    /// that server's client connections.
+    /// Gets a value indicating whether the first connection attempt has completed and the client is now disconnected. When a Sentinel promotes a
+    /// server, it closes that server's client connections.
     /// </summary>
     public bool IsDisconnected => _connecting.IsCompleted && _connecting is not { IsCompletedSuccessfully: true, Result.IsConnected: true };
 

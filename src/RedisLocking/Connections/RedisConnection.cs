@@ -78,7 +78,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     /// <summary>Gets the client, or null if it hasn't been opened yet.</summary>
     public IConnectionMultiplexer? Current => Volatile.Read(ref _opening) is { IsCompletedSuccessfully: true } opened ? opened.Result : null;
 
-    /// <summary>Gets whether a client has ever been connected.</summary>
+    /// <summary>Gets a value indicating whether a client has ever been connected.</summary>
     public bool WasConnected { get; private set; }
 
     /// <summary>Returns a task that completes the next time that a connection is opened, restored, reconfigured or lost.</summary>
@@ -126,7 +126,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     /// <summary>Gets the logical database for commands. Pub/sub messages reach the clients of all databases.</summary>
     public int Database => _database();
 
-    /// <summary>Gets whether the client is library-managed, in which case it's closed together with this object.</summary>
+    /// <summary>Gets a value indicating whether the client is library-managed, in which case it's closed together with this object.</summary>
     public bool OwnsClient => _ownsClient;
 
     public void Dispose()

@@ -64,7 +64,7 @@ internal sealed class SpareClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Gets whether the spare client has ever been requested for a call in place of the main client.</summary>
+    /// <summary>Gets a value indicating whether the spare client has ever been requested for a call in place of the main client.</summary>
     public bool WasRequested => Volatile.Read(ref _wasRequested);
 
     /// <summary>Called when a call received no reply. The spare client might have sent that call.</summary>

@@ -35,8 +35,10 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
     {
         await runner.OpenAsync(runner.Clock.Now + operationDeadline).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentBlocks * BlockSize, CancellationToken = cancellationToken };
-        await Parallel.ForAsync(0, runner.IsCluster() ? HashSlot.Count : 1, options, async (slot, stopped) =>
-            await MarkAsync(slot).WaitAsync(stopped).ConfigureAwait(false)).ConfigureAwait(false);
+        var slotCount = runner.IsCluster() ? HashSlot.Count : 1;
+        await Parallel.ForAsync(0, slotCount, options, InitializeSlotAsync).ConfigureAwait(false);
+
+        async ValueTask InitializeSlotAsync(int slot, CancellationToken stopped) => await MarkAsync(slot).WaitAsync(stopped).ConfigureAwait(false);
     }
 
     /// <summary>Called when a Cluster slot has rejected an acquisition because <paramref name="remaining"/> of its hold-off remains.</summary>
@@ -46,7 +48,9 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
         lock (_gate)
         {
             var holdOffStartedAt = now - (duration - remaining);
-            if (holdOffStartedAt <= _lastPassEndedAt || now - MinPassInterval <= _lastPassEndedAt)
+            var isCoveredByLastPass = holdOffStartedAt <= _lastPassEndedAt;
+            var isLastPassRecent = now - MinPassInterval <= _lastPassEndedAt;
+            if (isCoveredByLastPass || isLastPassRecent)
                 return;
             _lastPassEndedAt = TimeSpan.MaxValue;
         }
@@ -70,15 +74,22 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
 
     private async Task StartInAllSlotsAsync()
     {
-        await Parallel.ForAsync(0, HashSlot.Count / BlockSize, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentBlocks }, async (block, _) =>
-        {
-            var first = block * BlockSize;
-            var started = await Task.WhenAll(BeginAsync(first), BeginAsync(first + BlockSize - 1)).ConfigureAwait(false);
-            if (started.Contains(value: true))
-                await Task.WhenAll(Enumerable.Range(first + 1, BlockSize - 2).Select(BeginAsync)).ConfigureAwait(false);
-        }).ConfigureAwait(false);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentBlocks };
+        await Parallel.ForAsync(0, HashSlot.Count / BlockSize, options, (block, _) => StartInBlockAsync(block)).ConfigureAwait(false);
         lock (_gate)
             _lastPassEndedAt = runner.Clock.Now;
+    }
+
+    private async ValueTask StartInBlockAsync(int block)
+    {
+        var first = block * BlockSize;
+        var last = first + BlockSize - 1;
+        var started = await Task.WhenAll(BeginAsync(first), BeginAsync(last)).ConfigureAwait(false);
+        if (!started.Contains(value: true))
+            return;
+
+        var innerSlots = Enumerable.Range(first + 1, BlockSize - 2);
+        await Task.WhenAll(innerSlots.Select(BeginAsync)).ConfigureAwait(false);
     }
 
     /// <summary>Starts the hold-off in a slot if it needs one, and returns whether this call started it.</summary>
@@ -86,7 +97,8 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
     {
         try
         {
-            return await RunAsync(_begin, slot).ConfigureAwait(false) == 1;
+            var reply = await RunAsync(_begin, slot).ConfigureAwait(false);
+            return reply == 1;
         }
         catch (StoreFailure)
         {

@@ -12,7 +12,7 @@ namespace RedisLocking.Quorum;
 /// </summary>
 internal sealed class FreedChannel(string channel, MonotonicClock clock, Random random) : IWakeChannel
 {
-    /// <summary>About one or two round trips between servers. Processes that try within one round trip of each other split the votes.</summary>
+    // This is about one or two round trips between servers, because processes that try within one round trip of each other split the votes.
     private static readonly TimeSpan MaxJitter = TimeSpan.FromMilliseconds(3);
 
     private readonly RedisChannel _channel = new(channel, RedisChannel.PatternMode.Literal);
@@ -60,7 +60,7 @@ internal sealed class FreedChannel(string channel, MonotonicClock clock, Random 
             waiting.PollWithin(GetRandomDelay(factor));
     }
 
-    /// <summary>Returns a random delay of up to <paramref name="factor"/> × <see cref="MaxJitter"/>.</summary>
+    /// <summary>Returns a random delay of up to <paramref name="factor"/> times <see cref="MaxJitter"/>.</summary>
     public TimeSpan GetRandomDelay(int factor) => MaxJitter * (factor * random.NextDouble());
 
     public Task CloseAsync(RedisConnection connection, TimeSpan timeout) =>

@@ -30,7 +30,7 @@ internal readonly record struct GrantOutcome
     /// <summary>Gets the number of reserved fencing tokens, starting at <see cref="Token"/>.</summary>
     public int Tokens { get; private init; }
 
-    /// <summary>Gets whether another process is waiting.</summary>
+    /// <summary>Gets a value indicating whether another process is waiting.</summary>
     public bool OthersWait { get; private init; }
 
     /// <summary>Gets the maximum time until a majority of the servers is free, unless the holder renews its lease. It's 0 for a split vote.</summary>

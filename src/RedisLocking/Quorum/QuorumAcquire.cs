@@ -20,10 +20,15 @@ namespace RedisLocking.Quorum;
 /// Tokens always increase, because a write-back succeeds only on a server that has the lease and whose last token is smaller (see
 /// <c>writeback.lua</c>). Each lease ID requests only one vote from each server, so a delayed packet can't acquire the lock again.
 /// </para>
+/// <para>
+/// Each reply causes a state transition, which runs under the gate and returns the requests that follow from it, or null if there are none.
+/// <see cref="Apply"/> sends those requests after it has left the gate.
+/// </para>
 /// </remarks>
 internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer> servers, MonotonicClock clock, bool extends, ServerRejoin rejoin)
     : IVoteCounter
 {
+    // In a rejection, this many low bits contain the holder's remaining TTL in milliseconds. The higher bits are a hash of its lease ID.
     private const int MillisecondBits = 28;
 
     // How long to wait for the remaining servers after a majority has responded, as a multiple of the time that the majority took.
@@ -52,31 +57,48 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
     public bool IsDecided => _completion.Task.IsCompleted;
 
     /// <summary>
-    /// Gets whether only the servers that haven't responded can decide the outcome, because a majority has responded inconclusively
-    /// and no write-back is in flight.
+    /// Gets a value indicating whether only the servers that haven't responded can decide the outcome, because a majority has responded
+    /// inconclusively and no write-back is in flight.
     /// </summary>
-    private bool DependsOnPendingServers =>
-        PendingVotes > 0 && _granted.Count + _rejections.Count >= _majority
-        && (_token != 0 ? _written + _notWritten == _granted.Count : !IsRejectedByMajority());
+    private bool DependsOnPendingServers
+    {
+        get
+        {
+            var hasMajorityResponded = _granted.Count + _rejections.Count >= _majority;
+            if (PendingVotes <= 0 || !hasMajorityResponded)
+                return false;
+            if (_token == 0)
+                return !IsRejectedByMajority();
+            return _written + _notWritten == _granted.Count;
+        }
+    }
 
     private int PendingVotes => servers.Count - _granted.Count - _rejections.Count - _failures.Count;
 
     public Task<GrantOutcome> RunAsync()
     {
         foreach (var server in servers)
-            (extends ? server.Extensions : server.Acquires).Send(new QuorumRequest(call, server, this, QuorumRequestKind.Grant, call.Argument));
+        {
+            var queue = extends ? server.Extensions : server.Acquires;
+            queue.Send(new QuorumRequest(call, server, this, QuorumRequestKind.Grant, call.Argument));
+        }
+
         return _completion.Task;
     }
 
     /// <summary>Fails the request because it has timed out.</summary>
-    public void TimeOut() => Apply(() => Complete(GrantOutcome.Unavailable(CreateFailure(ThreadPoolProbe.Starvation ?? "no majority responded in time"))));
+    public void TimeOut() => Apply(() =>
+    {
+        var failure = CreateFailure(ThreadPoolProbe.Starvation ?? "no majority responded in time");
+        return Complete(GrantOutcome.Unavailable(failure));
+    });
 
     public void OnReply(QuorumRequest vote, long reply) => Apply(() => vote.Kind switch
     {
         QuorumRequestKind.Grant when reply == QuorumScripts.NotMember => OnNotMember(vote.Server),
-        QuorumRequestKind.Grant when (extends ? reply != 0 : reply > 0) => OnGranted(vote.Server, reply),
+        QuorumRequestKind.Grant when IsGrant(reply) => OnGranted(vote.Server, reply),
         QuorumRequestKind.Grant => OnRejected(reply),
-        QuorumRequestKind.WriteBack => OnWritten(reply != 0),
+        QuorumRequestKind.WriteBack => OnWritten(isWritten: reply != 0),
         _ => OnReleased(),
     });
 
@@ -87,9 +109,12 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         _ => OnReleased(),
     });
 
-    private void Apply(Func<List<(QuorumServer Server, QuorumRequestKind Kind)>?> transition)
+    // For an extension, a negative reply is a grant that also reports a waiting process. For an acquisition, it's a rejection.
+    private bool IsGrant(long reply) => extends ? reply != 0 : reply > 0;
+
+    private void Apply(Func<List<FollowUp>?> transition)
     {
-        List<(QuorumServer Server, QuorumRequestKind Kind)>? requests;
+        List<FollowUp>? requests;
         GrantOutcome? result;
         lock (_gate)
         {
@@ -117,21 +142,26 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
             _completion.TrySetResult(outcome);
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnGranted(QuorumServer server, long reply)
+    private List<FollowUp>? OnGranted(QuorumServer server, long reply)
     {
         if (_outcome is { } outcome)
         {
             if (KeepsVotes(outcome))
                 return null;
             _releasing++;
-            return [(server, QuorumRequestKind.Release)];
+            return [new FollowUp(server, QuorumRequestKind.Release)];
         }
 
         var last = Math.Abs(reply);
         _othersWait |= reply < 0;
         _granted.Add(server);
         if (_token != 0)
-            return last <= _token ? [(server, QuorumRequestKind.WriteBack)] : OnWritten(isWritten: false);
+        {
+            // The token has already been chosen, so this server can store it only if its last token is smaller.
+            if (last <= _token)
+                return [new FollowUp(server, QuorumRequestKind.WriteBack)];
+            return OnWritten(isWritten: false);
+        }
 
         _lastToken = Math.Max(_lastToken, last);
         if (_granted.Count < _majority)
@@ -141,51 +171,59 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
 
         // If all servers lose their counters, the clock must have passed every reserved token by the end of their hold-off.
         _tokens = (int)Math.Clamp(now + (long)(rejoin.HoldOff.TotalMicroseconds / 2) - _token, 1, _tokens);
-        return [.. _granted.Select(granted => (granted, QuorumRequestKind.WriteBack))];
+        return [.. _granted.Select(granted => new FollowUp(granted, QuorumRequestKind.WriteBack))];
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnRejected(long reply)
+    private List<FollowUp>? OnRejected(long reply)
     {
         _rejections.Add(-reply);
         return Decide();
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnNotMember(QuorumServer server)
+    private List<FollowUp>? OnNotMember(QuorumServer server)
     {
         rejoin.Begin(server);
         var message = $"{server.Name} has lost its data and is held off";
         return OnNoVote(new StoreFailure(message, mayHaveRun: false, innerException: null) { IsPermanent = true });
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnVoteFailed(QuorumServer server, StoreFailure failure)
+    private List<FollowUp>? OnVoteFailed(QuorumServer server, StoreFailure failure)
     {
         if (failure.MayHaveRun && _outcome is null)
-            (_mayHaveGranted ??= []).Add(server);
+        {
+            _mayHaveGranted ??= [];
+            _mayHaveGranted.Add(server);
+        }
         else if (failure.MayHaveRun && !KeepsVotes(_outcome!.Value))
+        {
             server.ReleaseRetries.Add(call.Keys, _id);
+        }
+
         return OnNoVote(new StoreFailure($"{server.Name}: {failure.Message}", failure.MayHaveRun, failure) { IsPermanent = failure.IsPermanent });
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnNoVote(StoreFailure failure)
+    private List<FollowUp>? OnNoVote(StoreFailure failure)
     {
         _failures.Add(failure);
         return Decide();
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnWritten(bool isWritten)
+    private List<FollowUp>? OnWritten(bool isWritten)
     {
-        _written += isWritten ? 1 : 0;
-        _notWritten += isWritten ? 0 : 1;
+        if (isWritten)
+            _written++;
+        else
+            _notWritten++;
         return Decide();
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnReleased()
+    private List<FollowUp>? OnReleased()
     {
         _releasing--;
         return null;
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? Decide()
+    private List<FollowUp>? Decide()
     {
         if (_outcome is not null)
             return null;
@@ -206,21 +244,34 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
             return Complete(CreateWriteBackFailure());
 
         var responded = _granted.Count + _rejections.Count;
-        if (responded < _majority)
-            return responded + PendingVotes >= _majority ? null : Complete(GrantOutcome.Unavailable(CreateFailure("too few responded")));
-        return Complete(IsRejectedByMajority() ? GrantOutcome.Held(GetMillisecondsUntilFree()) : GrantOutcome.Split());
+        if (responded >= _majority)
+        {
+            var outcome = IsRejectedByMajority() ? GrantOutcome.Held(GetMillisecondsUntilFree()) : GrantOutcome.Split();
+            return Complete(outcome);
+        }
+
+        var canMajorityStillRespond = responded + PendingVotes >= _majority;
+        if (canMajorityStillRespond)
+            return null;
+        return Complete(GrantOutcome.Unavailable(CreateFailure("too few responded")));
     }
 
-    private List<(QuorumServer Server, QuorumRequestKind Kind)>? Complete(GrantOutcome outcome)
+    private List<FollowUp>? Complete(GrantOutcome outcome)
     {
         if (_outcome is not null)
             return null;
         _outcome = outcome;
         if (KeepsVotes(outcome))
             return null;
-        _mayHaveGranted?.ForEach(server => server.ReleaseRetries.Add(call.Keys, _id));
+
+        if (_mayHaveGranted is not null)
+        {
+            foreach (var server in _mayHaveGranted)
+                server.ReleaseRetries.Add(call.Keys, _id);
+        }
+
         _releasing = _granted.Count;
-        return [.. _granted.Select(granted => (granted, QuorumRequestKind.Release))];
+        return [.. _granted.Select(granted => new FollowUp(granted, QuorumRequestKind.Release))];
     }
 
     // A lease that couldn't be extended might still have a holder, so its coordinator releases it.
@@ -249,9 +300,16 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
     }
 
     // Returns whether another caller has a majority. For an extension, returns whether a majority of the servers doesn't have the lease.
-    private bool IsRejectedByMajority() => extends
-        ? _rejections.Count >= _majority
-        : _rejections.Count > 0 && _rejections.CountBy(static rejection => rejection >> MillisecondBits).Max(static votes => votes.Value) >= _majority;
+    private bool IsRejectedByMajority()
+    {
+        if (extends)
+            return _rejections.Count >= _majority;
+        if (_rejections.Count == 0)
+            return false;
+
+        var votesByHolder = _rejections.CountBy(static rejection => rejection >> MillisecondBits);
+        return votesByHolder.Max(static votes => votes.Value) >= _majority;
+    }
 
     // Returns the time until enough of the rejecting servers are free to form a majority with the servers that are already free.
     private long GetMillisecondsUntilFree()
@@ -263,13 +321,22 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         return ttls[Math.Clamp(_majority - _granted.Count - 1, 0, ttls.Count - 1)];
     }
 
-    private StoreFailure CreateFailure(string reason) => new(
-        $"{reason}: of {servers.Count} servers {_granted.Count} granted the lock, {_rejections.Count} did not, "
-        + $"and {_failures.Count + PendingVotes} did not respond"
-        + (_failures.Count > 0 ? $" ({string.Join("; ", _failures.Select(static failure => failure.Message).Distinct(StringComparer.Ordinal))})" : ""),
-        mayHaveRun: PendingVotes > 0 || _failures.Exists(static failure => failure.MayHaveRun),
-        _failures.FirstOrDefault())
+    private StoreFailure CreateFailure(string reason)
     {
-        IsPermanent = _failures.Count(static failure => failure.IsPermanent) > servers.Count - _majority,
-    };
+        var details = "";
+        if (_failures.Count > 0)
+        {
+            var messages = _failures.Select(static failure => failure.Message).Distinct(StringComparer.Ordinal);
+            details = $" ({string.Join("; ", messages)})";
+        }
+
+        var message = $"{reason}: of {servers.Count} servers {_granted.Count} granted the lock, {_rejections.Count} did not, "
+            + $"and {_failures.Count + PendingVotes} did not respond{details}";
+        var mayHaveRun = PendingVotes > 0 || _failures.Exists(static failure => failure.MayHaveRun);
+        var permanentFailures = _failures.Count(static failure => failure.IsPermanent);
+        return new StoreFailure(message, mayHaveRun, _failures.FirstOrDefault()) { IsPermanent = permanentFailures > servers.Count - _majority };
+    }
+
+    /// <summary>Represents a write-back or a release that must be sent to a server after a state transition.</summary>
+    private readonly record struct FollowUp(QuorumServer Server, QuorumRequestKind Kind);
 }

@@ -8,6 +8,7 @@ namespace RedisLocking.Quorum;
 /// </summary>
 internal sealed class QuorumCall(BatchedCall call, int servers, Action<bool>? onOthersWait = null) : IVoteCounter
 {
+    // The reply to a release if the server had the lease and another process is waiting.
     private const long OthersWait = 2;
 
     private readonly Lock _gate = new();
@@ -26,8 +27,10 @@ internal sealed class QuorumCall(BatchedCall call, int servers, Action<bool>? on
         lock (_gate)
         {
             _othersWait |= reply == OthersWait;
-            _yes += reply != 0 ? 1 : 0;
-            _no += reply != 0 ? 0 : 1;
+            if (reply != 0)
+                _yes++;
+            else
+                _no++;
         }
 
         Decide();
@@ -47,7 +50,8 @@ internal sealed class QuorumCall(BatchedCall call, int servers, Action<bool>? on
 
     private void Decide()
     {
-        bool yes, othersWait;
+        bool yes;
+        bool othersWait;
         StoreFailure? failure;
         lock (_gate)
         {

@@ -7,7 +7,7 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Quorum;
 
 /// <summary>Represents a mutex that a majority of independent Redis servers must grant.</summary>
-internal sealed class QuorumKind(QuorumStore store, ContentionServices services) : LockKind(LockKinds.Mutex, "", store, services)
+internal sealed class QuorumKind(QuorumStore store, ContentionServices services) : LockKind(LockKinds.Mutex, idSuffix: "", store, services)
 {
     public override Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
         throw new NotSupportedException("A transaction on one Redis server cannot depend on a lease of a quorum. Check its fencing token at the resource.");

@@ -5,7 +5,7 @@ namespace RedisLocking.Quorum;
 /// <summary>Counts the replies from the servers of a quorum.</summary>
 internal interface IVoteCounter
 {
-    /// <summary>Gets whether the result is known, so that calls that haven't been sent yet are no longer needed.</summary>
+    /// <summary>Gets a value indicating whether the result is known, so that calls that haven't been sent yet are no longer needed.</summary>
     bool IsDecided { get; }
 
     void OnReply(QuorumRequest vote, long reply);

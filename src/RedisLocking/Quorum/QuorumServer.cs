@@ -80,10 +80,18 @@ internal sealed class QuorumServer
     /// <exception cref="StoreFailure">The server didn't respond.</exception>
     public async Task<Membership> AdmitAsync(TimeSpan holdOff, string mark = "", long lastTokenOfOthers = 0, bool isUnused = false)
     {
-        var reply = (RedisResult[])(await Runner.RunAsync(
-            QuorumScripts.Admit, _ => [Runner.Keys.GetSlotCounter(slot: 0, cluster: false)],
-            [LeaseClock.Milliseconds(holdOff), mark, lastTokenOfOthers, isUnused ? 1 : 0], Runner.Clock.Now + _operationDeadline).ConfigureAwait(false))!;
-        return new Membership((int)reply[0] == 1, (long)reply[1], TimeSpan.FromMilliseconds((long)reply[2]), (string)reply[3]!);
+        var result = await Runner.RunAsync(
+            QuorumScripts.Admit,
+            _ => [Runner.Keys.GetSlotCounter(slot: 0, cluster: false)],
+            [LeaseClock.Milliseconds(holdOff), mark, lastTokenOfOthers, isUnused ? 1 : 0],
+            Runner.Clock.Now + _operationDeadline).ConfigureAwait(false);
+
+        var reply = (RedisResult[])result!;
+        return new Membership(
+            IsMember: (int)reply[0] == 1,
+            LastToken: (long)reply[1],
+            HeldOffFor: TimeSpan.FromMilliseconds((long)reply[2]),
+            Mark: (string)reply[3]!);
     }
 
     /// <summary>Reads all sections of <c>INFO</c>.</summary>

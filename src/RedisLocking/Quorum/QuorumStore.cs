@@ -18,6 +18,9 @@ internal sealed class QuorumStore : ILockStore
 {
     private const int MaxAttempts = 10;
 
+    // The suffix of a lease ID that makes acquire.lua record that a process is waiting for the lock.
+    private const string WaiterMark = "?";
+
     private readonly IReadOnlyList<QuorumServer> _servers;
     private readonly MonotonicClock _clock;
     private readonly FreedChannel _freed;
@@ -70,10 +73,12 @@ internal sealed class QuorumStore : ILockStore
         // There's no queue to poll. Trying again requires a new ID, because each ID requests only one vote from each server.
         if (!joins)
             return new AcquireReply(AcquireStatus.NotInQueue, 0, WaitersAhead: 0, HasOtherPermitCount: false);
-        if (_yielding.TryRemove(keys.Lock, out var until) && until > _clock.Now)
+
+        var isYielding = _yielding.TryRemove(keys.Lock, out var until);
+        if (isYielding && until > _clock.Now)
             await Task.Delay(until - _clock.Now, _clock.Provider).ConfigureAwait(false);
 
-        var call = new AwaitableCall(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens), mark: "?");
+        var call = new AwaitableCall(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens), WaiterMark);
         var outcome = await RequestVotesAsync(call, extends: false, deadline).ConfigureAwait(false);
         if (outcome.Status == GrantOutcome.GrantStatus.Split)
             _freed.Notify(keys.Lock, factor: 2);
@@ -102,7 +107,8 @@ internal sealed class QuorumStore : ILockStore
     {
         var call = new AwaitableCall(keys, leaseId);
         Releases.Send(call);
-        return await call.Reply.ConfigureAwait(false) != 0;
+        var reply = await call.Reply.ConfigureAwait(false);
+        return reply != 0;
     }
 
     public async Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd completion)
@@ -116,7 +122,9 @@ internal sealed class QuorumStore : ILockStore
         var argument = string.Create(CultureInfo.InvariantCulture, $"{leaseId} {LeaseIdText.Released(leaseId)} {remaining}");
         foreach (var server in _servers)
             server.MinHolds.Send(new QuorumRequest(call, server, ballot, QuorumRequestKind.Release, argument) { NotBefore = completion.Time });
-        return await call.Reply.ConfigureAwait(false) != 0;
+
+        var reply = await call.Reply.ConfigureAwait(false);
+        return reply != 0;
     }
 
     // Acquires the lock for a caller that doesn't wait. A split vote is retried, because one of the concurrent callers must succeed.
@@ -134,8 +142,14 @@ internal sealed class QuorumStore : ILockStore
                         call.OnFewerTokens(outcome.Tokens);
                     call.OnReply(outcome.Token.Value);
                     return;
-                case GrantOutcome.GrantStatus.Unavailable
-                    when mayBeFirstUse && outcome.Failure!.IsPermanent && await _firstUse.TryAdmitAsync(call.Deadline).ConfigureAwait(false):
+                case GrantOutcome.GrantStatus.Unavailable when mayBeFirstUse && outcome.Failure!.IsPermanent:
+                    var canRetry = await _firstUse.TryAdmitAsync(call.Deadline).ConfigureAwait(false);
+                    if (!canRetry)
+                    {
+                        call.OnFailure(outcome.Failure);
+                        return;
+                    }
+
                     // Retry even if the servers were found to be in use, because another process might just have admitted them.
                     mayBeFirstUse = false;
                     call.ChangeId();
@@ -167,7 +181,8 @@ internal sealed class QuorumStore : ILockStore
         try
         {
             var remaining = deadline - _clock.Now;
-            var outcome = await completion.WaitAsync(remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero, _clock.Provider).ConfigureAwait(false);
+            var timeout = remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
+            var outcome = await completion.WaitAsync(timeout, _clock.Provider).ConfigureAwait(false);
             if (outcome.Status != GrantOutcome.GrantStatus.Unavailable)
                 _firstUse.MarkUsed();
             return outcome;

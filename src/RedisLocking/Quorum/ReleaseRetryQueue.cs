@@ -33,7 +33,8 @@ internal sealed class ReleaseRetryQueue(ICallQueue releases, TimingWheel wheel) 
             var now = wheel.Now;
             if (_pending.Count < MaxPending)
                 _pending.TryAdd(leaseId, (keys, notBefore > now ? notBefore : now));
-            _isRunning = _isRunning || wheel.Schedule(this, now);
+            if (!_isRunning)
+                _isRunning = wheel.Schedule(this, now);
         }
     }
 
@@ -44,11 +45,18 @@ internal sealed class ReleaseRetryQueue(ICallQueue releases, TimingWheel wheel) 
     {
         while (TakeDue() is { Length: > 0 } batch)
         {
-            Array.ForEach(batch, releases.Send);
-            await ((Task)Task.WhenAll(batch.Select(static release => release.Reply))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            foreach (var call in batch)
+                releases.Send(call);
+
+            Task replies = Task.WhenAll(batch.Select(static release => release.Reply));
+            await replies.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var confirmed = Array.FindAll(batch, static release => release.Reply.IsCompletedSuccessfully);
             lock (_gate)
-                Array.ForEach(confirmed, release => _pending.Remove(release.Id));
+            {
+                foreach (var call in confirmed)
+                    _pending.Remove(call.Id);
+            }
+
             if (confirmed.Length < batch.Length)
                 return;
         }
@@ -66,7 +74,10 @@ internal sealed class ReleaseRetryQueue(ICallQueue releases, TimingWheel wheel) 
                     _pending.Remove(id);
             }
 
-            _isRunning = _pending.Count > 0 && wheel.Schedule(this, now + RetryInterval);
+            if (_pending.Count > 0)
+                _isRunning = wheel.Schedule(this, now + RetryInterval);
+            else
+                _isRunning = false;
         }
     }
 

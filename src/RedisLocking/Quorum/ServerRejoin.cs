@@ -39,7 +39,9 @@ internal sealed class ServerRejoin : IDisposable
     /// <summary>Starts readmitting a server that has reported that it isn't a member. Does nothing if that's already in progress.</summary>
     public void Begin(QuorumServer server)
     {
-        if (!_closedToken.IsCancellationRequested && _inProgress.TryAdd(server, true))
+        if (_closedToken.IsCancellationRequested)
+            return;
+        if (_inProgress.TryAdd(server, true))
             _ = AdmitAsync(server);
     }
 
@@ -49,7 +51,8 @@ internal sealed class ServerRejoin : IDisposable
     {
         foreach (var server in _servers)
         {
-            if (await server.AdmitAsync(TimeSpan.Zero).ConfigureAwait(false) is { IsMember: false } state)
+            var state = await server.AdmitAsync(TimeSpan.Zero).ConfigureAwait(false);
+            if (!state.IsMember)
                 await server.AdmitAsync(TimeSpan.Zero, state.Mark).ConfigureAwait(false);
         }
     }
@@ -65,8 +68,13 @@ internal sealed class ServerRejoin : IDisposable
     {
         try
         {
-            while (await StepAsync(server).ConfigureAwait(false) is { } delay)
+            while (true)
+            {
+                var retryAfter = await AttemptAdmissionAsync(server).ConfigureAwait(false);
+                if (retryAfter is not { } delay)
+                    return;
                 await Task.Delay(delay, _clock.Provider, _closedToken).ConfigureAwait(false);
+            }
         }
         catch (OperationCanceledException)
         {
@@ -78,7 +86,8 @@ internal sealed class ServerRejoin : IDisposable
         }
     }
 
-    private async Task<TimeSpan?> StepAsync(QuorumServer server)
+    /// <summary>Makes one attempt to admit the server. Returns the time until the next attempt, or null if the server is a member.</summary>
+    private async Task<TimeSpan?> AttemptAdmissionAsync(QuorumServer server)
     {
         try
         {
@@ -87,7 +96,9 @@ internal sealed class ServerRejoin : IDisposable
                 return null;
             if (state.HeldOffFor > TimeSpan.Zero)
                 return state.HeldOffFor;
-            if (await GetLastTokenOfOthersAsync(server).ConfigureAwait(false) is not { } last)
+
+            var lastTokenOfOthers = await GetLastTokenOfOthersAsync(server).ConfigureAwait(false);
+            if (lastTokenOfOthers is not { } last)
                 return RetryInterval;
             var admitted = await server.AdmitAsync(_holdOff, state.Mark, last).ConfigureAwait(false);
             return admitted.IsMember ? null : RetryInterval;
@@ -101,9 +112,11 @@ internal sealed class ServerRejoin : IDisposable
     /// <summary>Returns the greatest fencing token of the other servers, or null if too few of them are members and not all of them responded.</summary>
     private async Task<long?> GetLastTokenOfOthersAsync(QuorumServer server)
     {
-        var memberships = await Task.WhenAll(_servers.Where(other => other != server).Select(TryReadMembershipAsync)).ConfigureAwait(false);
+        var others = _servers.Where(other => other != server);
+        var memberships = await Task.WhenAll(others.Select(TryReadMembershipAsync)).ConfigureAwait(false);
         var members = memberships.Count(membership => membership is { IsMember: true });
-        var isEnough = members >= (_servers.Count / 2) + 1 || Array.TrueForAll(memberships, membership => membership is not null);
+        var majority = (_servers.Count / 2) + 1;
+        var isEnough = members >= majority || Array.TrueForAll(memberships, membership => membership is not null);
         return isEnough ? memberships.Max(membership => membership?.LastToken ?? 0) : null;
     }
 

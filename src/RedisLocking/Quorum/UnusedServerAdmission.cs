@@ -32,9 +32,10 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
     private volatile bool _areUsed;
     private Task _admitting = Task.CompletedTask;
 
-    /// <summary>Gets whether an adapter has requested the admission and the servers might still be unused.</summary>
+    /// <summary>Gets a value indicating whether an adapter has requested the admission and the servers might still be unused.</summary>
     public bool IsExpected => _isRequested && !_areUsed;
 
+    /// <summary>Requests that the servers are admitted when they reject an acquisition, provided that all of them are unused.</summary>
     public void Expect() => _isRequested = true;
 
     /// <summary>Records that the servers have voted. From now on, a missing counter indicates data loss.</summary>
@@ -77,10 +78,18 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
         }
     }
 
+    /// <summary>Calls <see cref="MarkUsed"/> if the server was used or might have lost data. Returns the server's hold-off marker.</summary>
     private async Task<string> CheckUnusedAsync(QuorumServer server)
     {
         var state = await server.AdmitAsync(holdOff).ConfigureAwait(false);
-        if (state.IsMember || state.LastToken != 0 || !HasLostNothing(await server.InfoAsync().ConfigureAwait(false)))
+        var isUnused = !state.IsMember && state.LastToken == 0;
+        if (isUnused)
+        {
+            var info = await server.InfoAsync().ConfigureAwait(false);
+            isUnused = HasLostNothing(info);
+        }
+
+        if (!isUnused)
             MarkUsed();
         return state.Mark;
     }
@@ -94,7 +103,8 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
         var hasStatistics = (Field("cmdstat_eval") ?? Field("cmdstat_evalsha")) is not null;
         var wasNeverFlushed = hasStatistics && FlushStatistics.All(statistic => Field(statistic) is null);
         var wasNeverPromoted = Field("master_replid2")?.Trim('0') == "";
-        return isOldEnough && wasNeverFlushed && Field("evicted_keys") == "0" && wasNeverPromoted;
+        var hasNeverEvicted = Field("evicted_keys") == "0";
+        return isOldEnough && wasNeverFlushed && hasNeverEvicted && wasNeverPromoted;
 
         string? Field(string name) => ServerQuery.GetField(info, name);
     }

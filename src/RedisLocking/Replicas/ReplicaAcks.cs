@@ -40,7 +40,8 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     /// <exception cref="StoreFailure">Too few replicas acknowledged the lease, or the outcome is unknown. The caller must release the lock.</exception>
     public async Task WaitAsync(string lockKey, string leaseId)
     {
-        var acknowledgment = await GetAcknowledgmentAsync(new PendingGrant(lockKey, leaseId, _runner.Clock.Now + _timeout)).ConfigureAwait(false);
+        var grant = new PendingGrant(lockKey, leaseId, _runner.Clock.Now + _timeout);
+        var acknowledgment = await GetAcknowledgmentAsync(grant).ConfigureAwait(false);
         if (!acknowledgment.IsHeld)
             throw CreateFailure("the server whose replicas were checked does not have the lease");
         if (acknowledgment.Replicas < _replicas)
@@ -60,12 +61,13 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         {
             try
             {
-                if (await _runner.RunAsync(grant, JoinAsync, grant.Deadline, Confirm).ConfigureAwait(false) is { } acknowledgment)
+                var acknowledgment = await _runner.RunAsync(grant, JoinAsync, grant.Deadline, Confirm).ConfigureAwait(false);
+                if (acknowledgment is not null)
                     return acknowledgment;
             }
             catch (StoreFailure failure)
             {
-                // The call is safe to retry.
+                // The call is idempotent, so it's retried if its outcome is unknown and there's time left.
                 if (!failure.MayHaveRun || _runner.Clock.Now >= grant.Deadline - ScriptRunner.MinAttemptTime)
                     throw CreateFailure("it is unknown whether replicas have acknowledged it: " + failure.Message, failure);
             }
@@ -128,7 +130,9 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         var reached = PrimaryLookup.FindAsync(primary.Multiplexer, keys[1]);
         await Task.WhenAll(held, reached).ConfigureAwait(false);
         var reachedServer = await reached.ConfigureAwait(false);
-        return reachedServer.EndPoint.Equals(primary.EndPoint) ? (string?)await held.ConfigureAwait(false) : null;
+        if (!reachedServer.EndPoint.Equals(primary.EndPoint))
+            return null;
+        return (string?)await held.ConfigureAwait(false);
     }
 
     /// <summary>
@@ -145,9 +149,14 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     private static async Task<Acknowledgment?> CombineAsync(Task<string?> confirmed, int index, Task<int?> counted)
     {
         await ((Task)counted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (await confirmed.ConfigureAwait(false) is not { } held)
+        var held = await confirmed.ConfigureAwait(false);
+        if (held is null)
             return null;
-        return await counted.ConfigureAwait(false) is { } replicas ? new Acknowledgment(held[index] == '1', replicas) : null;
+
+        var replicas = await counted.ConfigureAwait(false);
+        if (replicas is null)
+            return null;
+        return new Acknowledgment(IsHeld: held[index] == '1', replicas.Value);
     }
 
     // Use the client's socket counter, because some managed services reject CLIENT ID.
@@ -162,6 +171,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
 
     private sealed record PendingGrant(string LockKey, string LeaseId, TimeSpan Deadline, bool SendsScript = false);
 
+    /// <summary>Represents the replication state of a lease on one primary.</summary>
     /// <param name="IsHeld">Whether the server has the lease.</param>
     /// <param name="Replicas">The number of replicas that have the lease and all previous writes.</param>
     private sealed record Acknowledgment(bool IsHeld, int Replicas);

@@ -76,7 +76,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         }
     }
 
-    /// <summary>Returns whether the error means that the script had no effect and that the runner can resolve the cause.</summary>
+    /// <summary>Determines whether the error means that the script had no effect and that the runner can resolve the cause.</summary>
     private bool CanRetry(Exception error) =>
         ServerErrors.IsUnknownScript(error)
         || ServerErrors.IsTransient(error)

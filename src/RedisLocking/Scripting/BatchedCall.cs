@@ -21,10 +21,10 @@ internal abstract class BatchedCall
     /// <summary>Gets the common arguments, such as the TTL. Except for renewals, only calls with the same terms can share a batch.</summary>
     public virtual BatchedTerms Terms => default;
 
-    /// <summary>Gets whether the call still needs to be sent. If not, it's dropped without a callback.</summary>
+    /// <summary>Gets a value indicating whether the call still needs to be sent. If not, it's dropped without a callback.</summary>
     public virtual bool IsNeeded => true;
 
-    /// <summary>Gets whether the lock's value is probably just the ID, without the mark that a waiter or a pin appends.</summary>
+    /// <summary>Gets a value indicating whether the lock's value is probably just the ID, without the mark that a waiter or a pin appends.</summary>
     public virtual bool IsProbablyUnmarked => false;
 
     /// <summary>Called immediately before the call is sent. Any TTL that the call sets starts at <paramref name="now"/> or later.</summary>

@@ -46,7 +46,7 @@ internal sealed record BatchedScript(
     /// </summary>
     public int MaxCallsPerDispatch => InBackground ? 4 * MaxLocksPerCall : MaxLocksPerCall;
 
-    /// <summary>Gets whether calls with different TTLs can share a batch. The individual TTLs then follow the lease IDs.</summary>
+    /// <summary>Gets a value indicating whether calls with different TTLs can share a batch. The individual TTLs then follow the lease IDs.</summary>
     public bool SupportsMixedTtls { get; private init; }
 
     /// <summary>Gets the key of the session that all calls belong to, which is the last element of KEYS, or null if there's no session.</summary>

@@ -17,7 +17,7 @@ internal sealed class LockKeys(KeySpace keySpace, LockName name)
 
     public LockName Name => name;
 
-    /// <summary>Gets whether metrics and traces include this lock. They exclude the lock that the health check uses.</summary>
+    /// <summary>Gets a value indicating whether metrics and traces include this lock. They exclude the lock that the health check uses.</summary>
     public bool IsMeasured => name != HealthCheckLock.Name;
 
     public string Lock

@@ -33,7 +33,7 @@ internal sealed class NativeDelete(KeySpace keys)
     private readonly HashSet<string> _commandsWithReply = ["EVAL"];
     private string _lastCommand = "";
 
-    /// <summary>Gets whether the server has the command and the Redis user is allowed to send it.</summary>
+    /// <summary>Gets a value indicating whether the server has the command and the Redis user is allowed to send it.</summary>
     public bool IsAvailable => _command is not null;
 
     /// <summary>Requests another probe, because the server might have changed.</summary>

@@ -27,7 +27,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     public bool InBackground => script.InBackground;
 
     /// <summary>
-    /// Gets whether these calls are sent first in a dispatch. That's true for releases, because an acquire call for the same lock
+    /// Gets a value indicating whether these calls are sent first in a dispatch. That's true for releases, because an acquire call for the same lock
     /// might follow immediately.
     /// </summary>
     public bool GoesFirst { get; } = script.Script.IsRelease;

@@ -44,15 +44,15 @@ internal sealed class RedisScript
     /// <summary>Gets the file name without its folder and extension, for metrics.</summary>
     public string Operation { get; }
 
-    /// <summary>Gets whether the script releases a held lock.</summary>
+    /// <summary>Gets a value indicating whether the script releases a held lock.</summary>
     public bool IsRelease => Operation == "release";
 
-    /// <summary>Gets whether the script removes a waiter from a queue.</summary>
+    /// <summary>Gets a value indicating whether the script removes a waiter from a queue.</summary>
     public bool IsLeave => Operation == "leave";
 
     public string Text { get; }
 
-    /// <summary>Gets whether the script must identify the server that it runs on, for a restart hold-off or a quorum.</summary>
+    /// <summary>Gets a value indicating whether the script must identify the server that it runs on, for a restart hold-off or a quorum.</summary>
     public bool ChecksMembership { get; }
 
     /// <summary>Gets the SHA-1 hash under which Redis caches the script.</summary>
@@ -64,7 +64,7 @@ internal sealed class RedisScript
     public RedisScript? Flagged { get; }
 
     /// <summary>
-    /// Gets whether the script only deletes the lock if its value is exactly the lease ID, so that <see cref="NativeDelete"/> can
+    /// Gets a value indicating whether the script only deletes the lock if its value is exactly the lease ID, so that <see cref="NativeDelete"/> can
     /// replace it in that case.
     /// </summary>
     public bool IsDeleteIfEqual { get; private init; }
@@ -98,7 +98,7 @@ internal sealed class RedisScript
     /// <summary>Returns a copy of this script for which <see cref="IsDeleteIfEqual"/> is true.</summary>
     public RedisScript AsDeleteIfEqual() => _asDeleteIfEqual ??= new([.. _files.Where(file => file != Flag)], Flagged) { IsDeleteIfEqual = true };
 
-    /// <summary>Returns whether a call to this script failed only because it lacks the flag for undeclared keys.</summary>
+    /// <summary>Determines whether a call to this script failed only because it lacks the flag for undeclared keys.</summary>
     [MemberNotNullWhen(true, nameof(Flagged))]
     public bool NeedsFlag(string error) => Flagged is not null && ServerErrors.IsUndeclaredKey(error);
 

@@ -23,7 +23,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     private ArgumentException? _invalidKeys;
 
     /// <summary>
-    /// Gets whether the call is so large that a client sends no further copy while one is in flight, because each copy would use a
+    /// Gets a value indicating whether the call is so large that a client sends no further copy while one is in flight, because each copy would use a
     /// lot of memory in Redis.
     /// </summary>
     public bool IsLarge { get; init; }
@@ -31,13 +31,13 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     /// <summary>Gets a callback that receives the task of each copy that is sent.</summary>
     public Action<Task>? OnSent { get; init; }
 
-    /// <summary>Gets whether an attempt completed without a reply, so that a copy might have run or might still run.</summary>
+    /// <summary>Gets a value indicating whether an attempt completed without a reply, so that a copy might have run or might still run.</summary>
     public bool MayHaveRun { get; private set; }
 
-    /// <summary>Gets whether a copy is waiting for its reply.</summary>
+    /// <summary>Gets a value indicating whether a copy is waiting for its reply.</summary>
     public bool IsInFlight => _copies.Exists(copy => !copy.IsCompleted);
 
-    /// <summary>Gets whether the last attempt was rejected, so that retrying wouldn't help.</summary>
+    /// <summary>Gets a value indicating whether the last attempt was rejected, so that retrying wouldn't help.</summary>
     public bool IsRejected { get; private set; }
 
     private TimeSpan Now => _runner.Clock.Now;

@@ -50,10 +50,10 @@ internal sealed class ScriptBatch
     /// <summary>Gets or sets the next batch in the same dispatch.</summary>
     public ScriptBatch? Next { get; set; }
 
-    /// <summary>Gets or sets whether the calls have timed out, in which case a late reply is ignored.</summary>
+    /// <summary>Gets or sets a value indicating whether the calls have timed out, in which case a late reply is ignored.</summary>
     public bool IsAbandoned { get; set; }
 
-    /// <summary>Gets or sets whether the batch was sent. A dispatched batch might still be waiting for a connection.</summary>
+    /// <summary>Gets or sets a value indicating whether the batch was sent. A dispatched batch might still be waiting for a connection.</summary>
     public bool IsSent { get; set; }
 
     public RedisKey[] Keys => _keys[Count] ??= new RedisKey[_script.KeyCount(Count)];
@@ -73,7 +73,7 @@ internal sealed class ScriptBatch
         return list;
     }
 
-    /// <summary>Returns whether the call can be added to this batch.</summary>
+    /// <summary>Determines whether the call can be added to this batch.</summary>
     public bool CanAdd(BatchedCall call)
     {
         if (Count == 0)
@@ -122,7 +122,7 @@ internal sealed class ScriptBatch
         }
     }
 
-    /// <summary>Returns whether the reply has a valid length for this batch.</summary>
+    /// <summary>Determines whether the reply has a valid length for this batch.</summary>
     public bool IsValidReply(byte[]? replies)
     {
         var (numbers, rest) = Math.DivRem(replies?.Length ?? 0, sizeof(long));

@@ -126,7 +126,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         }
     }
 
-    /// <summary>Returns whether the server is a Cluster. The result is valid after <see cref="OpenAsync"/>.</summary>
+    /// <summary>Determines whether the server is a Cluster. The result is valid after <see cref="OpenAsync"/>.</summary>
     /// <exception cref="StoreFailure">The server is a Cluster, but this runner doesn't support one.</exception>
     public bool IsCluster()
     {

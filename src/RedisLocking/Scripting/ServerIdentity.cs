@@ -26,7 +26,7 @@ internal sealed class ServerIdentity
     }
 
     /// <summary>
-    /// Gets whether a script was denied <c>INFO</c>, so that the client reads it instead. An acquisition whose reply was lost then
+    /// Gets a value indicating whether a script was denied <c>INFO</c>, so that the client reads it instead. An acquisition whose reply was lost then
     /// can't be verified and must not be used.
     /// </summary>
     public bool IsReadByClient => _isReadByClient;

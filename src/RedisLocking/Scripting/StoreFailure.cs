@@ -14,16 +14,19 @@ internal sealed class StoreFailure : Exception
     /// </summary>
     public string? LockProblem { get; init; }
 
-    /// <summary>Gets whether the lock is held as a different lock type than the one requested (<c>other_kind</c> in <c>Scripting/layout.lua</c>).</summary>
+    /// <summary>
+    /// Gets a value indicating whether the lock is held as a different lock type than the one requested (<c>other_kind</c> in
+    /// <c>Scripting/layout.lua</c>).
+    /// </summary>
     public bool IsOtherKind { get; init; }
 
-    /// <summary>Gets whether Redis reported that the call's session no longer exists.</summary>
+    /// <summary>Gets a value indicating whether Redis reported that the call's session no longer exists.</summary>
     public bool IsSessionOver { get; init; }
 
-    /// <summary>Gets whether a retry would fail in the same way, because Redis rejects the call or a key has an unexpected value.</summary>
+    /// <summary>Gets a value indicating whether a retry would fail in the same way, because Redis rejects the call or a key has an unexpected value.</summary>
     public bool IsPermanent { get; init; }
 
-    /// <summary>Gets whether the script might have run, or might still run if a packet is delayed.</summary>
+    /// <summary>Gets a value indicating whether the script might have run, or might still run if a packet is delayed.</summary>
     public bool MayHaveRun { get; }
 
     /// <summary>

@@ -42,6 +42,7 @@ internal sealed class RedisSession : ILockSession
     private volatile bool _isClosed;
     private volatile bool _isReleasing;
 
+    /// <summary>Initializes a new instance of the <see cref="RedisSession"/> class.</summary>
     /// <param name="layout">Describes how the session is stored in Redis.</param>
     /// <param name="ttl">The TTL of the session.</param>
     /// <param name="keys">Creates the Redis keys.</param>
@@ -77,7 +78,7 @@ internal sealed class RedisSession : ILockSession
     /// <summary>Gets the lock entry of the session's key.</summary>
     public LockEntry Entry => _lease.Entry;
 
-    /// <summary>Opens the session. Call this method once, before any other member.</summary>
+    /// <summary>Opens the session. This method must be called exactly once, before the session is used.</summary>
     /// <exception cref="LockUnavailableException">Redis didn't respond. If the session was created anyway, it's removed.</exception>
     public async Task OpenAsync(CancellationToken cancellationToken)
     {
@@ -189,13 +190,16 @@ internal sealed class RedisSession : ILockSession
     public void LoseIfSlotsEnabled()
     {
         if (_lease is not null && !_layout.HasSlots && _sessions.HasSlots)
-            LostEntries.Signal([Entry], LossCause.HashSlotsEnabled).Report();
+        {
+            var lost = LostEntries.Signal([Entry], LossCause.HashSlotsEnabled);
+            lost.Report();
+        }
     }
 
     /// <summary>Fails all waiters and rejects new calls, because the provider is being disposed.</summary>
     public void CloseTable() => _table.Close();
 
-    /// <summary>Returns a task that completes when the session has no pending calls. Call this method after <see cref="CloseTable"/>.</summary>
+    /// <summary>Returns a task that completes when the session has no pending calls. <see cref="CloseTable"/> must be called first.</summary>
     public Task WaitUntilEmptyAsync() => _table.WaitUntilEmptyAsync();
 
     // The provider logs a failed release and retries it.
@@ -254,7 +258,9 @@ internal sealed class RedisSession : ILockSession
 
     private void CloseLeases()
     {
-        foreach (var lease in LockLease.SignalAll(GetLockEntries().Select(entry => entry.Lease!), lost: false))
+        var leases = GetLockEntries().Select(entry => entry.Lease!);
+        var signaled = LockLease.SignalAll(leases, lost: false);
+        foreach (var lease in signaled)
         {
             lease.ReportEnd();
             _ended.Enqueue(lease);

@@ -17,6 +17,7 @@ internal sealed class RedisSessions
     private readonly RedisScript _plainJoint;
     private volatile bool _closed;
 
+    /// <summary>Initializes a new instance of the <see cref="RedisSessions"/> class.</summary>
     /// <param name="mutexes">The store for mutexes, which also stores the sessions' keys.</param>
     /// <param name="holdOff">How long a server grants no locks after it was started, flushed or promoted, or null for no hold-off.</param>
     /// <param name="runner">Sends the scripts.</param>
@@ -38,12 +39,12 @@ internal sealed class RedisSessions
     }
 
     /// <summary>
-    /// Gets a function that creates the election factory for a session. Call it once per session, because the session's candidates
+    /// Gets a function that creates the election factory for a session. It must be called only once per session, because the session's candidates
     /// must share one <see cref="LockKind"/>.
     /// </summary>
     public required Func<RedisSession, Func<LockName, IElection>> CreateElectionFactory { get; init; }
 
-    /// <summary>Gets whether the server is known to have hash slots.</summary>
+    /// <summary>Gets a value indicating whether the server is known to have hash slots.</summary>
     public bool HasSlots => _runner.Connection.Cluster.IsKnownToBeCluster;
 
     /// <summary>Opens a new session.</summary>
@@ -53,9 +54,11 @@ internal sealed class RedisSessions
         var id = _services.Ids.NextSession();
         try
         {
-            await _runner.OpenAsync(_services.Host.Clock.Now + _sessionStore.OperationDeadline).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+            var deadline = _services.Host.Clock.Now + _sessionStore.OperationDeadline;
+            await _runner.OpenAsync(deadline).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
             var layout = _runner.IsCluster() ? SessionLayout.WithSlots(id, ttl, _runner.Keys) : SessionLayout.WithoutSlots(id, ttl, _runner.Keys);
-            return await OpenAsync(new RedisSession(layout, ttl, _runner.Keys, _sessionStore, _services, this), cancellationToken).ConfigureAwait(false);
+            var session = new RedisSession(layout, ttl, _runner.Keys, _sessionStore, _services, this);
+            return await OpenAsync(session, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is StoreFailure or LockUnavailableException)
         {
@@ -80,7 +83,7 @@ internal sealed class RedisSessions
             session.CloseTable();
     }
 
-    /// <summary>Returns a task that completes when no session has a pending call. Call this method after <see cref="Close"/>.</summary>
+    /// <summary>Returns a task that completes when no session has a pending call. <see cref="Close"/> must be called first.</summary>
     public Task WaitUntilEmptyAsync() => Task.WhenAll(_open.Keys.Select(session => session.WaitUntilEmptyAsync()));
 
     private void RenewSoon()

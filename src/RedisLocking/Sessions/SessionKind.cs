@@ -14,7 +14,7 @@ namespace RedisLocking.Sessions;
 /// Called once if the session is lost. Runs on a timer, on the client's reader thread, or on the thread that detected the expiration.
 /// </param>
 internal sealed class SessionKind(LockStore store, ContentionServices services, Action<RedisLease> onLost)
-    : ScriptedKind(LockKinds.Session, "", store, services)
+    : ScriptedKind(LockKinds.Session, idSuffix: "", store, services)
 {
     public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new SessionLease(entry, token, onLost);
 

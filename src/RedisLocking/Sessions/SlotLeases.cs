@@ -21,6 +21,7 @@ internal sealed class SlotLeases
     private readonly KeySpace _keySpace;
     private readonly SessionMutexKind _kind;
 
+    /// <summary>Initializes a new instance of the <see cref="SlotLeases"/> class.</summary>
     /// <param name="session">The session, which must be open.</param>
     /// <param name="table">The session's lock table.</param>
     /// <param name="keySpace">Creates the Redis keys.</param>
@@ -35,12 +36,21 @@ internal sealed class SlotLeases
     }
 
     /// <summary>Returns the lease in a slot, or null if it hasn't been acquired.</summary>
-    public RedisLease? Find(int slot) => _leases.GetValueOrDefault(slot)?.Value is { IsCompletedSuccessfully: true } acquisition ? acquisition.Result : null;
+    public RedisLease? Find(int slot)
+    {
+        var acquisition = _leases.GetValueOrDefault(slot)?.Value;
+        return acquisition is { IsCompletedSuccessfully: true } ? acquisition.Result : null;
+    }
 
     /// <summary>Acquires the lease in a slot, unless it's already acquired or the session is over.</summary>
     /// <exception cref="LockUnavailableException">Redis didn't respond.</exception>
-    public Task AcquireAsync(int slot) => _leases.GetOrAdd(slot, _ => new Lazy<Task<RedisLease?>>(() => AcquireCoreAsync(slot))).Value;
+    public Task AcquireAsync(int slot)
+    {
+        var acquisition = _leases.GetOrAdd(slot, _ => new Lazy<Task<RedisLease?>>(() => AcquireCoreAsync(slot)));
+        return acquisition.Value;
+    }
 
+    /// <summary>Returns the keys of the lock that represents the session in a slot.</summary>
     public LockKeys GetKeys(int slot) => _keys.GetOrAdd(slot, _ => _keySpace.ForSessionInSlot(FindNameInSlot(slot)));
 
     private async Task<RedisLease?> AcquireCoreAsync(int slot)
