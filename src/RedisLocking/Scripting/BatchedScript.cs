@@ -61,7 +61,7 @@ internal sealed record BatchedScript(
             SupportsMixedTtls = true,
         };
 
-    public int KeyCount(int locks)
+    public int GetKeyCount(int locks)
     {
         var keysPerLock = 1 + (TakesQueue ? 1 : 0) + (TakesLeader ? 1 : 0);
         var sharedKeys = (TakesToken ? 1 : 0) + (Session is null ? 0 : 1);

@@ -56,7 +56,7 @@ internal sealed class ScriptBatch
     /// <summary>Gets or sets a value indicating whether the batch was sent. A dispatched batch might still be waiting for a connection.</summary>
     public bool IsSent { get; set; }
 
-    public RedisKey[] Keys => _keys[Count] ??= new RedisKey[_script.KeyCount(Count)];
+    public RedisKey[] Keys => _keys[Count] ??= new RedisKey[_script.GetKeyCount(Count)];
 
     /// <summary>Gets the arguments, which are valid after <see cref="Fill"/>.</summary>
     public RedisValue[] Arguments { get; private set; } = [];
