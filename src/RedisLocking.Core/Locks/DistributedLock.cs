@@ -79,7 +79,13 @@ internal abstract class DistributedLock : IDistributedLock
     /// null.
     /// </summary>
     /// <inheritdoc cref="SharedLease.Create" path="/exception"/>
-    public ILockLease? FindShared() => SharesHeld && FlowLeases.FindScoped(this) is { } held ? SharedLease.Create(held, Access, "This call") : null;
+    public ILockLease? FindShared()
+    {
+        if (!SharesHeld || FlowLeases.FindScoped(this) is not { } held)
+            return null;
+
+        return SharedLease.Create(held, Access, caller: "This call");
+    }
 
     /// <summary>
     /// Returns an array with the shared lease of each lock, or null for a lock that isn't shared. If no lock is shared, the result is null.
@@ -92,8 +98,11 @@ internal abstract class DistributedLock : IDistributedLock
         new(shared[0]);
 
     /// <summary>Acquires the lock, and adds the lease to the caller's flow. This method and its callers must not be async.</summary>
-    protected virtual ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        Rules.AddEntry(this, wait).CompleteAsync(AcquireCoreAsync(wait, onConflict, cancellationToken));
+    protected virtual ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        var entry = Rules.AddEntry(this, wait);
+        return entry.CompleteAsync(AcquireCoreAsync(wait, onConflict, cancellationToken));
+    }
 
     /// <summary>
     /// Acquires the lock. <paramref name="wait"/> is nonnegative or infinite. On a conflict, returns null or throws, as
@@ -104,8 +113,10 @@ internal abstract class DistributedLock : IDistributedLock
     /// <summary>Acquires the lock as a detached lease. Returns null on a conflict.</summary>
     protected virtual async ValueTask<LeaseHandle?> AcquireDetachedCoreAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
-        if (await AcquireUnchecked(wait, OnConflict.ReturnNull, cancellationToken).ConfigureAwait(false) is not { } lease)
+        var lease = await AcquireUnchecked(wait, OnConflict.ReturnNull, cancellationToken).ConfigureAwait(false);
+        if (lease is null)
             return null;
+
         try
         {
             cancellationToken.ThrowIfCancellationRequested();

@@ -8,5 +8,7 @@ namespace RedisLocking.Core.Locks;
 /// </summary>
 internal static class HealthCheckLock
 {
-    public static readonly LockName Name = $"health-check:{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
+    private const int RandomDigits = 16;
+
+    public static readonly LockName Name = $"health-check:{RandomNumberGenerator.GetHexString(RandomDigits, lowercase: true)}";
 }

@@ -28,7 +28,12 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
     /// Returns the ID under which the store retains a released lease for the rest of its minimum hold time. No process or handle owns this
     /// ID. It preserves the holder and lock type, so all versions can parse it.
     /// </summary>
-    public static string Released(string leaseId) => leaseId.Insert(leaseId.LastIndexOf('/', leaseId.LastIndexOf('/') - 1) + 1, ReleasedMark);
+    public static string Released(string leaseId)
+    {
+        var lastSlash = leaseId.LastIndexOf('/');
+        var randomPartStart = leaseId.LastIndexOf('/', lastSlash - 1) + 1;
+        return leaseId.Insert(randomPartStart, ReleasedMark);
+    }
 
     /// <summary>
     /// Determines whether the ID was created by <see cref="Released"/>. An owner label can't cause a false match, because it's in a
@@ -36,23 +41,22 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
     /// </summary>
     public static bool IsReleased(string leaseId)
     {
-        var start = leaseId.AsSpan(0, Math.Max(0, leaseId.LastIndexOf('/')));
-        return start[(start.LastIndexOf('/') + 1)..].StartsWith(ReleasedMark, StringComparison.Ordinal);
+        var withoutSequence = leaseId.AsSpan(0, Math.Max(0, leaseId.LastIndexOf('/')));
+        var randomPart = withoutSequence[(withoutSequence.LastIndexOf('/') + 1)..];
+        return randomPart.StartsWith(ReleasedMark, StringComparison.Ordinal);
     }
 
     /// <summary>Parses an ID. Parts that cannot be read are null.</summary>
     public static LeaseIdText Read(string leaseId)
     {
-        if (leaseId.Split('/') is not [Version, var machine, var process, .. var middle, _, var sequence]
-            || middle.Length > 1
-            || !int.TryParse(process, NumberStyles.None, CultureInfo.InvariantCulture, out var processId))
-        {
+        if (leaseId.Split('/') is not [Version, var machine, var process, .. var middle, _, var sequence] || middle.Length > 1)
             return default;
-        }
+        if (!int.TryParse(process, NumberStyles.None, CultureInfo.InvariantCulture, out var processId))
+            return default;
 
         var owner = middle is [var escaped] ? Uri.UnescapeDataString(escaped) : null;
         return machine == NoMachine
-            ? new LeaseIdText(null, null, owner, ParseTime(sequence))
+            ? new LeaseIdText(Machine: null, ProcessId: null, owner, ParseTime(sequence))
             : new LeaseIdText(machine, processId, owner, ParseTime(sequence));
     }
 
@@ -60,8 +64,9 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
     private static DateTimeOffset? ParseTime(string sequence)
     {
         var digits = sequence.AsSpan();
-        if (digits.IndexOfAnyExceptInRange('0', '9') is var end and >= 0)
-            digits = digits[..end];
+        var suffixStart = digits.IndexOfAnyExceptInRange('0', '9');
+        if (suffixStart >= 0)
+            digits = digits[..suffixStart];
         if (!long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var microseconds))
             return null;
 

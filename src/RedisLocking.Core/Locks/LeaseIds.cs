@@ -15,8 +15,8 @@ internal sealed class LeaseIds
     private const int RandomLength = 11;
     private const string RandomAlphabet = "abcdefghijkmnpqrstuvwxyz23456789";
 
-    // Indicates to the scripts that this process sends alerts (Waiting/alert.lua). The first two releases never use this letter in the
-    // random part.
+    // Indicates to the scripts that this process sends alerts (Waiting/alert.lua). Library versions that don't send alerts never use this
+    // letter in the random part.
     private const string SendsAlerts = "o";
 
     private readonly TimeProvider _time;
@@ -47,16 +47,21 @@ internal sealed class LeaseIds
     /// <summary>Gets the delegate that creates a session ID.</summary>
     public Func<string> NextSession { get; init; } = SessionText.NewId;
 
+    /// <summary>Creates a lease ID.</summary>
     /// <param name="kind">The suffix that identifies the lock type.</param>
     /// <param name="owner">The owner label, or null if there is none.</param>
-    public string Next(string kind = "", string? owner = null) =>
-        NextAt((_time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond, kind, owner);
+    public string Next(string kind = "", string? owner = null)
+    {
+        var unixMicroseconds = (_time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+        return NextAt(unixMicroseconds, kind, owner);
+    }
 
     /// <summary>Creates an ID for a caller that has already read the clock and must not read it again here.</summary>
     public string NextAt(long unixMicroseconds, string kind = "", string? owner = null)
     {
-        var process = owner is null ? _process : $"{_machine}{LeaseIdText.Escape(owner)}/{Random}/";
-        return string.Create(CultureInfo.InvariantCulture, $"{process}{NextSequence(unixMicroseconds)}{kind}");
+        var prefix = owner is null ? _process : $"{_machine}{LeaseIdText.Escape(owner)}/{Random}/";
+        var sequence = NextSequence(unixMicroseconds);
+        return string.Create(CultureInfo.InvariantCulture, $"{prefix}{sequence}{kind}");
     }
 
     private long NextSequence(long now)
@@ -76,7 +81,11 @@ internal sealed class LeaseIds
         return string.Create(Math.Min(name.Length, MaxMachineNameLength), name, static (safe, machine) =>
         {
             for (var index = 0; index < safe.Length; index++)
-                safe[index] = char.IsAsciiLetterOrDigit(machine[index]) || machine[index] is '-' or '.' or '_' ? machine[index] : '-';
+            {
+                var character = machine[index];
+                var isSafe = char.IsAsciiLetterOrDigit(character) || character is '-' or '.' or '_';
+                safe[index] = isSafe ? character : '-';
+            }
         });
     }
 }

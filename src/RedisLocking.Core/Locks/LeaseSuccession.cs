@@ -22,10 +22,20 @@ internal sealed class LeaseSuccession
 
     /// <summary>Gets a cancellation token that is canceled when any of the leases is lost.</summary>
     /// <remarks>
-    /// The latest lease is checked directly, because that reads its clock, and because the callback that links the tokens might not have
-    /// run yet.
+    /// The latest lease is checked directly, because reading its token detects that it has expired, and because the callback that links the
+    /// tokens might not have run yet.
     /// </remarks>
-    public CancellationToken Lost => !_lost.IsCancellationRequested && Latest.Lost is { IsCancellationRequested: true } lost ? lost : _lost.Token;
+    public CancellationToken Lost
+    {
+        get
+        {
+            if (_lost.IsCancellationRequested)
+                return _lost.Token;
+
+            var latestLost = Latest.Lost;
+            return latestLost.IsCancellationRequested ? latestLost : _lost.Token;
+        }
+    }
 
     public void Add(LockLease next)
     {

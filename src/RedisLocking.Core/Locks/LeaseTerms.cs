@@ -9,15 +9,23 @@ internal sealed record LeaseTerms(TimeSpan Ttl, TimeSpan? MaxHold, string? Owner
     public TimeSpan? MinHold { get; init; }
 
     /// <summary>Creates the settings. A TTL that exceeds the maximum hold time is reduced to that time.</summary>
-    public static LeaseTerms Create(TimeSpan ttl, TimeSpan? maxHold, string? owner = null, bool? releaseInBackground = null) =>
-        new(maxHold < ttl ? maxHold.Value : ttl, maxHold, owner, Session: null, releaseInBackground);
+    public static LeaseTerms Create(TimeSpan ttl, TimeSpan? maxHold, string? owner = null, bool? releaseInBackground = null)
+    {
+        var effectiveTtl = maxHold < ttl ? maxHold.Value : ttl;
+        return new LeaseTerms(effectiveTtl, maxHold, owner, Session: null, releaseInBackground);
+    }
 
     /// <summary>Merges a lock's own options over these settings.</summary>
     public LeaseTerms Override(LeaseOptions? options)
     {
         if (options is null)
             return this;
-        var terms = Create(options.Ttl ?? Ttl, options.MaxHold ?? MaxHold, options.Owner ?? Owner, options.ReleaseInBackground ?? ReleaseInBackground);
+
+        var terms = Create(
+            options.Ttl ?? Ttl,
+            options.MaxHold ?? MaxHold,
+            options.Owner ?? Owner,
+            options.ReleaseInBackground ?? ReleaseInBackground);
         return options.MinHold > TimeSpan.Zero ? terms with { MinHold = options.MinHold } : terms;
     }
 

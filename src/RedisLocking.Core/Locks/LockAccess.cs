@@ -15,8 +15,14 @@ internal readonly record struct LockAccess(LockMode Mode, int Permits, TimeSpan?
     /// Returns the access that a lease provides. A third-party lease exposes only its mode, so it's assumed to satisfy any minimum hold
     /// time.
     /// </summary>
-    public static LockAccess From(ILockLease lease) =>
-        lease is LockLease lockLease ? lockLease.Access : new((lease as IReadWriteLease)?.Mode ?? LockMode.Exclusive, Permits: 1, LeaseOptions.MaxTtl);
+    public static LockAccess From(ILockLease lease)
+    {
+        if (lease is LockLease lockLease)
+            return lockLease.Access;
+
+        var mode = lease is IReadWriteLease readWriteLease ? readWriteLease.Mode : LockMode.Exclusive;
+        return new LockAccess(mode, Permits: 1, MinHold: LeaseOptions.MaxTtl);
+    }
 
     /// <summary>Determines whether this access excludes every caller that the requested access would exclude.</summary>
     public bool Excludes(LockAccess requested) => Mode switch

@@ -19,9 +19,9 @@ internal readonly struct LockAttempt
     /// <summary>Gets the suggested retry delay after a conflict, or null if there is none.</summary>
     public TimeSpan? RetryAfter => _retryAfter > TimeSpan.Zero ? _retryAfter : null;
 
-    public static LockAttempt Granted(ILockLease lease) => new(lease, default);
+    public static LockAttempt Granted(ILockLease lease) => new(lease, retryAfter: TimeSpan.Zero);
 
-    public static LockAttempt Conflict(TimeSpan? holderExpiresIn) => new(null, GetRetryAfter(holderExpiresIn));
+    public static LockAttempt Conflict(TimeSpan? holderExpiresIn) => new(lease: null, GetRetryAfter(holderExpiresIn));
 
     /// <summary>
     /// Returns the suggested retry delay after a conflict. It's at most one second, because a lock is usually released long before its TTL
@@ -33,12 +33,20 @@ internal readonly struct LockAttempt
     /// <exception cref="LockConflictException">
     /// The attempt resulted in a conflict, and <paramref name="onConflict"/> is <see cref="OnConflict.Throw"/>.
     /// </exception>
-    public ILockLease? ToLease(LockName name, TimeSpan wait, OnConflict onConflict) =>
-        Lease is null && onConflict == OnConflict.Throw ? throw CreateException(name, wait) : Lease;
+    public ILockLease? ToLease(LockName name, TimeSpan wait, OnConflict onConflict)
+    {
+        if (Lease is null && onConflict == OnConflict.Throw)
+            throw CreateException(name, wait);
+        return Lease;
+    }
 
     /// <summary>Returns the result of <see cref="ToLease"/> as a completed task, for an attempt that didn't wait.</summary>
-    public ValueTask<ILockLease?> ToResult(LockName name, TimeSpan wait, OnConflict onConflict) =>
-        Lease is null && onConflict == OnConflict.Throw ? ValueTask.FromException<ILockLease?>(CreateException(name, wait)) : new ValueTask<ILockLease?>(Lease);
+    public ValueTask<ILockLease?> ToResult(LockName name, TimeSpan wait, OnConflict onConflict)
+    {
+        if (Lease is null && onConflict == OnConflict.Throw)
+            return ValueTask.FromException<ILockLease?>(CreateException(name, wait));
+        return new ValueTask<ILockLease?>(Lease);
+    }
 
     private LockConflictException CreateException(LockName name, TimeSpan wait) => new(name, wait, RetryAfter);
 }

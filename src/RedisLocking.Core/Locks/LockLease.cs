@@ -40,7 +40,10 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
     public FencingToken FencingToken { get; }
 
-    /// <summary>Gets whether a fault caused the loss, rather than MaxHold, a forced release or a shutdown. Valid only after a loss.</summary>
+    /// <summary>
+    /// Gets a value indicating whether a fault caused the loss, rather than MaxHold, a forced release or a shutdown. The value is valid only
+    /// after a loss.
+    /// </summary>
     public virtual bool IsLossUnintended => false;
 
     /// <summary>Gets the access that the lease provides.</summary>
@@ -51,7 +54,8 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         get
         {
             LoseIfExpired();
-            return (Volatile.Read(ref _lost) ?? CreateLostSource()).Token;
+            var source = Volatile.Read(ref _lost) ?? CreateLostSource();
+            return source.Token;
         }
     }
 
@@ -59,18 +63,34 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// Gets a cancellation token for calls that share the lease. It behaves like <see cref="Lost"/>, but is also canceled when the lease is
     /// released, detached, upgraded or downgraded.
     /// </summary>
-    public CancellationToken Ended => Lost is { IsCancellationRequested: true } lost ? lost : (Volatile.Read(ref _ended) ?? CreateEndedSource()).Token;
+    public CancellationToken Ended
+    {
+        get
+        {
+            var lost = Lost;
+            if (lost.IsCancellationRequested)
+                return lost;
+
+            var source = Volatile.Read(ref _ended) ?? CreateEndedSource();
+            return source.Token;
+        }
+    }
 
     public bool IsReplaced => Volatile.Read(ref _state) is StateUpgraded or StateDowngraded or StateDetached;
 
     public ILockLease Latest => Volatile.Read(ref _succession)?.Latest ?? this;
 
-    public CancellationToken LostWithReplacements => this switch
+    public CancellationToken LostWithReplacements
     {
-        not IReadWriteLease => Lost,
-        { IsReplaced: true, Succession.Latest.WasReleasedTooLate: true } => new CancellationToken(canceled: true),
-        _ => Succession.Lost,
-    };
+        get
+        {
+            if (this is not IReadWriteLease)
+                return Lost;
+            if (IsReplaced && Succession.Latest.WasReleasedTooLate)
+                return new CancellationToken(canceled: true);
+            return Succession.Lost;
+        }
+    }
 
     /// <summary>
     /// Gets a value indicating whether the lease still holds the lock. Reading this property checks the clock, and marks an expired lease
@@ -104,7 +124,18 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
     private bool WasReleasedTooLate => Volatile.Read(ref _release)?.Task is { IsCompletedSuccessfully: true, Result: false };
 
-    private LeaseSuccession Succession => Volatile.Read(ref _succession) ?? Interlocked.CompareExchange(ref _succession, new(this), null) ?? _succession;
+    private LeaseSuccession Succession
+    {
+        get
+        {
+            if (Volatile.Read(ref _succession) is { } succession)
+                return succession;
+
+            var created = new LeaseSuccession(this);
+            var existing = Interlocked.CompareExchange(ref _succession, created, null);
+            return existing ?? created;
+        }
+    }
 
     public void ThrowIfLost()
     {
@@ -128,11 +159,13 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
     public ValueTask<bool> ReleaseAsync()
     {
-        if (Volatile.Read(ref _release) is { } existingRelease)
-            return new ValueTask<bool>(existingRelease.Task);
+        var existing = Volatile.Read(ref _release);
+        if (existing is not null)
+            return new ValueTask<bool>(existing.Task);
 
         var completion = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (Interlocked.CompareExchange(ref _release, completion, null) is { } existing)
+        existing = Interlocked.CompareExchange(ref _release, completion, null);
+        if (existing is not null)
             return new ValueTask<bool>(existing.Task);
 
         var state = Interlocked.CompareExchange(ref _state, StateReleased, StateHeld);
@@ -156,7 +189,8 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
             return;
 
         var holderResult = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (Interlocked.CompareExchange(ref _release, holderResult, null) is { } holderRelease)
+        var holderRelease = Interlocked.CompareExchange(ref _release, holderResult, null);
+        if (holderRelease is not null)
         {
             await holderRelease.Task.ConfigureAwait(false);
             return;
@@ -182,8 +216,13 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
         // A blocked thread waits for its release. Otherwise, its next call would depend on the thread pool, which completes background
         // releases.
-        if (wasHeld && BlockedThread.Current is null && TryContinueInBackground(release))
-            return;
+        var canContinueInBackground = wasHeld && BlockedThread.Current is null;
+        if (canContinueInBackground)
+        {
+            if (TryContinueInBackground(release))
+                return;
+        }
+
         try
         {
             await BlockedThread.Relay(release).ConfigureAwait(false);
@@ -214,8 +253,12 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// <summary>Marks a lease so that its release makes the lock available immediately, regardless of <see cref="LeaseOptions.MinHold"/>.</summary>
     public static void MarkUnused(ILockLease unused)
     {
-        foreach (var single in unused is JointLease joint ? joint.Parts : [unused])
-            (single as LockLease)?.IsUnused = true;
+        var parts = unused is JointLease combined ? combined.Parts : [unused];
+        foreach (var part in parts)
+        {
+            if (part is LockLease lease)
+                lease.IsUnused = true;
+        }
     }
 
     public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default)
@@ -228,7 +271,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     {
         ThrowIfLost();
         var detachment = await DetachCoreAsync(ttl).ConfigureAwait(false);
-        if (Interlocked.CompareExchange(ref _state, StateDetached, StateHeld) == StateHeld)
+        if (TryLeaveHeldState(StateDetached))
         {
             EndByHolder();
             OnDetached();
@@ -245,8 +288,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// Marks the lease as replaced by a lease with the specified mode, or returns false if it's no longer held. This method calls no other
     /// code, so it can run under a gate. Afterward, call <see cref="EndExchanged"/> outside the gate.
     /// </summary>
-    public bool TryExchange(LockMode mode) =>
-        Interlocked.CompareExchange(ref _state, mode == LockMode.Write ? StateUpgraded : StateDowngraded, StateHeld) == StateHeld;
+    public bool TryExchange(LockMode mode) => TryLeaveHeldState(mode == LockMode.Write ? StateUpgraded : StateDowngraded);
 
     /// <summary>Completes an upgrade or downgrade. Call this method once, after <see cref="TryExchange"/> has returned true.</summary>
     public void EndExchanged() => EndByHolder();
@@ -266,7 +308,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// </summary>
     public void Close()
     {
-        if (Interlocked.CompareExchange(ref _state, StateClosed, StateHeld) != StateHeld)
+        if (!TryLeaveHeldState(StateClosed))
             return;
 
         SignalLost();
@@ -282,9 +324,10 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     {
         List<TLease> ended = [];
         List<CancellationTokenSource> sources = [];
+        var newState = lost ? StateLost : StateClosed;
         foreach (var lease in leases)
         {
-            if (Interlocked.CompareExchange(ref lease._state, lost ? StateLost : StateClosed, StateHeld) != StateHeld)
+            if (!lease.TryLeaveHeldState(newState))
                 continue;
             ended.Add(lease);
             if (Volatile.Read(ref lease._lost) is { } source)
@@ -327,7 +370,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// <summary>Marks the lease as lost and cancels <see cref="Lost"/>. Returns false if the lease was no longer held.</summary>
     protected bool Lose()
     {
-        if (Interlocked.CompareExchange(ref _state, StateLost, StateHeld) != StateHeld)
+        if (!TryLeaveHeldState(StateLost))
             return false;
 
         SignalLost();
@@ -340,6 +383,8 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         var detachment = await DetachPartAsync(ttl).ConfigureAwait(false);
         return HandleText.Write([detachment.Grant]);
     }
+
+    private bool TryLeaveHeldState(int newState) => Interlocked.CompareExchange(ref _state, newState, StateHeld) == StateHeld;
 
     private void LoseIfExpired()
     {
@@ -362,7 +407,8 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     private CancellationTokenSource CreateEndedSource()
     {
         var created = CancellationTokenSource.CreateLinkedTokenSource(Lost);
-        if (Interlocked.CompareExchange(ref _ended, created, null) is { } existing)
+        var existing = Interlocked.CompareExchange(ref _ended, created, null);
+        if (existing is not null)
         {
             created.Dispose();
             return existing;
@@ -385,7 +431,8 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     private CancellationTokenSource CreateLostSource()
     {
         var created = new CancellationTokenSource();
-        if (Interlocked.CompareExchange(ref _lost, created, null) is { } existing)
+        var existing = Interlocked.CompareExchange(ref _lost, created, null);
+        if (existing is not null)
             return existing;
         if (IsLostOrClosed)
             created.Cancel();

@@ -28,8 +28,8 @@ internal sealed class ProviderFeatures
     public TimeSpan MaxTtl { get; init; } = LeaseOptions.MaxTtl;
 
     /// <summary>
-    /// Gets a delegate that allows Redis servers that only a legacy library has used to grant locks immediately. The value is null if they
-    /// already do so, or if the application must enable it explicitly.
+    /// Gets a delegate that lets Redis servers without any RedisLocking data grant locks immediately, instead of after the restart hold-off.
+    /// It's used when migrating from another lock library. The value is null if they already do so, or if the application must opt in.
     /// </summary>
     public Action? ExpectUnusedServers { get; init; }
 

@@ -1,5 +1,6 @@
 namespace RedisLocking.Core.Locks;
 
+/// <summary>Validates the TTL of a session.</summary>
 internal static class SessionTtl
 {
     /// <exception cref="ArgumentOutOfRangeException">The TTL is below 100 ms or above 24 h.</exception>

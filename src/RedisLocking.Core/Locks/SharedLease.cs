@@ -43,7 +43,8 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? onReturn = 
     /// <exception cref="LockHeldByFlowException">The lease doesn't provide the requested access.</exception>
     public static void ThrowIfInsufficient(ILockLease held, LockAccess requested, string caller)
     {
-        if (LockAccess.From(held.Flatten()[0]).GetInsufficiencyReason(requested) is { } reason)
+        var access = LockAccess.From(held.Flatten()[0]);
+        if (access.GetInsufficiencyReason(requested) is { } reason)
             throw new LockHeldByFlowException(held.Name, $"{caller} cannot share that lease, because {reason}");
     }
 
@@ -55,7 +56,11 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? onReturn = 
         return !Lost.IsCancellationRequested;
     }
 
-    public ValueTask DisposeAsync() => Interlocked.Exchange(ref _onReturn, null)?.Invoke() ?? ValueTask.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        var callback = Interlocked.Exchange(ref _onReturn, null);
+        return callback is null ? ValueTask.CompletedTask : callback();
+    }
 
     public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
         throw new InvalidOperationException($"The lease on lock '{Name}' is shared with the surrounding flow or transaction, so this call cannot detach it.");

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RedisLocking.Core.Text;
 
-/// <summary>The format in which a <see cref="DurationSetting"/> was written.</summary>
+/// <summary>Specifies the format in which a <see cref="DurationSetting"/> was written.</summary>
 internal enum DurationFormat
 {
     /// <summary>Not a duration.</summary>
@@ -21,12 +21,12 @@ internal enum DurationFormat
     DaysHoursMinutes,
 }
 
-/// <summary>A duration from the configuration or the command line.</summary>
+/// <summary>Represents a duration from the configuration or the command line.</summary>
 /// <param name="Format">The format of the string.</param>
 /// <param name="Value">The duration. For an ambiguous format, this is the result of <see cref="TimeSpan.Parse(string)"/>.</param>
 internal readonly record struct DurationSetting(DurationFormat Format, TimeSpan Value)
 {
-    /// <summary>Gets whether the duration is unambiguous and within the range that <see cref="TypedDuration"/> returns.</summary>
+    /// <summary>Gets a value indicating whether the duration is unambiguous and within the range that <see cref="TypedDuration"/> returns.</summary>
     public bool IsExplicit => Format == DurationFormat.Unambiguous && Value >= TimeSpan.Zero && Value <= TypedDuration.MaxValue;
 
     /// <summary>Parses the formats of <see cref="TypedDuration"/> and <see cref="TimeSpan"/>.</summary>
@@ -54,10 +54,11 @@ internal readonly record struct DurationSetting(DurationFormat Format, TimeSpan 
     /// <summary>Describes how an ambiguous duration is read, and how to write it instead. The result follows the words "is read as".</summary>
     public string DescribeAmbiguity()
     {
+        // Assume that each field was meant in a smaller unit, so that the last field is in seconds.
         var intended = Format switch
         {
             DurationFormat.Days => TimeSpan.FromSeconds(Value.Days),
-            DurationFormat.HoursMinutes => Value / 60,
+            DurationFormat.HoursMinutes => Value / TimeSpan.SecondsPerMinute,
             _ => new TimeSpan(hours: Value.Days, minutes: Value.Hours, seconds: Value.Minutes),
         };
         return $"{FormatWithWords(Value)}. If you mean {FormatWithWords(intended)}, write {FormatWithUnits(intended)}. Otherwise, write {Value:c}.";
@@ -66,7 +67,10 @@ internal readonly record struct DurationSetting(DurationFormat Format, TimeSpan 
     private static string FormatWithWords(TimeSpan value)
     {
         (int Count, string Unit)[] parts = [(value.Days, "day"), (value.Hours, "hour"), (value.Minutes, "minute"), (value.Seconds, "second")];
-        return string.Join(' ', parts.Where(part => part.Count > 0).Select(part => part.Count == 1 ? $"1 {part.Unit}" : $"{part.Count} {part.Unit}s"));
+        var words = parts
+            .Where(part => part.Count > 0)
+            .Select(part => part.Count == 1 ? $"1 {part.Unit}" : $"{part.Count} {part.Unit}s");
+        return string.Join(' ', words);
     }
 
     private static string FormatWithUnits(TimeSpan value)

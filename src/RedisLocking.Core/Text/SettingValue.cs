@@ -7,7 +7,7 @@ internal static class SettingValue
 {
     private const char ByteOrderMark = '\uFEFF';
 
-    // Longer than any duration, number, or enum member.
+    // This limit is longer than any valid duration, number, or enum member.
     private const int MaxDisplayLength = 32;
 
     /// <summary>Removes surrounding white space, a byte order mark, and one pair of quotes. <c>docker run --env-file</c> doesn't remove quotes.</summary>
@@ -23,10 +23,13 @@ internal static class SettingValue
     }
 
     /// <summary>Formats an invalid value for a message. The value is omitted if it might be a misplaced connection string.</summary>
-    public static string Display(string value) =>
-        value.Length <= MaxDisplayLength && !value.AsSpan().ContainsAny('=', '@') ? $"'{value}'" : "a value that might contain a password";
+    public static string Display(string value)
+    {
+        var mightBeConnectionString = value.Length > MaxDisplayLength || value.AsSpan().ContainsAny('=', '@');
+        return mightBeConnectionString ? "a value that might contain a password" : $"'{value}'";
+    }
 
-    /// <summary>Gets a warning if a key prefix has quotes or white space around it, or null if it doesn't.</summary>
+    /// <summary>Returns a warning if a key prefix has quotes or white space around it, or null if it doesn't.</summary>
     /// <param name="name">The name of the setting.</param>
     /// <param name="prefix">The prefix. It's used unchanged, because other processes might already hold locks under it.</param>
     public static string? GetPrefixWarning(string name, string prefix)

@@ -9,19 +9,28 @@ internal static class Spelling
     /// </summary>
     public static string? FindClosest(string written, IReadOnlyCollection<string> names)
     {
-        var sameButCase = names.Where(name => string.Equals(name, written, StringComparison.OrdinalIgnoreCase)).ToList();
-        if (sameButCase.Count > 0)
-            return sameButCase.Count == 1 ? sameButCase[0] : null;
+        var caseInsensitiveMatches = names.Where(name => string.Equals(name, written, StringComparison.OrdinalIgnoreCase)).ToList();
+        if (caseInsensitiveMatches.Count > 0)
+            return caseInsensitiveMatches.Count == 1 ? caseInsensitiveMatches[0] : null;
 
-        var near = names.Where(name => GetEditDistance(written, name) <= MaxEdits(Math.Min(name.Length, written.Length))).ToList();
-        return near.Count == 1 ? near[0] : null;
+        var similarNames = names.Where(name => IsSimilar(written, name)).ToList();
+        return similarNames.Count == 1 ? similarNames[0] : null;
     }
 
     /// <summary>Determines whether two names differ by at most one letter, ignoring case.</summary>
     public static bool IsWithinOneEdit(string written, string name) => GetEditDistance(written, name) <= 1;
 
-    // Fewer edits are allowed for a short name, because two letters would be most of it.
-    private static int MaxEdits(int length) => length switch { < 2 => 0, < 4 => 1, _ => 2 };
+    private static bool IsSimilar(string written, string name)
+    {
+        // Fewer edits are allowed for a short name, because two letters would be most of it.
+        var maxEdits = Math.Min(name.Length, written.Length) switch
+        {
+            < 2 => 0,
+            < 4 => 1,
+            _ => 2,
+        };
+        return GetEditDistance(written, name) <= maxEdits;
+    }
 
     // Computes the Levenshtein distance row by row.
     private static int GetEditDistance(string source, string target)

@@ -43,7 +43,8 @@ internal static class TypedDuration
             if (end <= 0 || !decimal.TryParse(rest[..end], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
                 return false;
             rest = rest[end..].TrimStart();
-            if (ReadUnit(ref rest) is not { } unit)
+            var parsedUnit = ReadUnit(ref rest);
+            if (parsedUnit is not { } unit)
                 return false;
             var hasMisplacedFraction = !rest.IsEmpty && !decimal.IsInteger(number);
             if (unit >= previousUnit || hasMisplacedFraction)

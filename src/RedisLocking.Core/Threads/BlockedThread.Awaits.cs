@@ -32,14 +32,15 @@ internal sealed partial class BlockedThread
     }
 
     /// <summary>
-    /// Treats this thread as blocked until the result is disposed. Use this for steps that a blocked thread waits for, because this thread
-    /// might be the last available thread pool thread. After the disposal, the continuations are passed to the blocked threads.
+    /// Treats the current thread as blocked until the result is disposed, if <paramref name="isWaitedFor"/> indicates that a blocked thread
+    /// waits for its work. The current thread might be the last available thread pool thread, so continuations are collected and then
+    /// passed to the blocked threads when the result is disposed.
     /// </summary>
     public static StandIn StandInIf(bool isWaitedFor)
     {
         var needsStandIn = isWaitedFor && Volatile.Read(ref _count) > 0 && _current is null;
         if (!needsStandIn)
-            return new StandIn(null);
+            return new StandIn(thread: null);
 
         _current = new BlockedThread(threadId: 0);
         return new StandIn(_current);
@@ -61,6 +62,7 @@ internal sealed partial class BlockedThread
         return relay.Task;
     }
 
+    /// <summary>Represents the scope in which the current thread is treated as blocked.</summary>
     internal readonly ref struct StandIn(BlockedThread? thread)
     {
         public void Dispose()
@@ -72,6 +74,7 @@ internal sealed partial class BlockedThread
         }
     }
 
+    /// <summary>Restores the previous synchronization context when it's disposed.</summary>
     internal readonly ref struct Captured(SynchronizationContext? previous)
     {
         public void Dispose() => SetSynchronizationContext(previous);

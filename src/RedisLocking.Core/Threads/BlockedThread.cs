@@ -49,18 +49,22 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         {
             if (Volatile.Read(ref _count) == 0)
                 return null;
-            return _current ?? (TimeCritical.IsActive ? Shared : null);
+            if (_current is not null)
+                return _current;
+            return TimeCritical.IsActive ? Shared : null;
         }
     }
 
     /// <summary>Gets a value indicating whether the running code is a synchronous call on its own thread, so that it may block.</summary>
     public static bool MayBlock => Current?._threadId == Environment.CurrentManagedThreadId;
 
+    /// <summary>Starts an asynchronous call, and runs its continuations on the current thread until it completes.</summary>
     public static T Wait<T>(Func<ValueTask<T>> call)
     {
         var outer = _current;
         var callerContext = SynchronizationContext.Current;
-        var thread = _current = new BlockedThread(Environment.CurrentManagedThreadId);
+        var thread = new BlockedThread(Environment.CurrentManagedThreadId);
+        _current = thread;
         Interlocked.Increment(ref _count);
 
         // A custom provider might await without ConfigureAwait(false), which would deadlock if the caller's context needs this thread.
@@ -126,6 +130,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
             awaiter.UnsafeOnCompleted(OnCompleted);
         while (TryWork())
         {
+            // Each iteration runs one work item or sleeps.
         }
 
         return awaiter.GetResult();
@@ -140,7 +145,11 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         {
             if (_isCompleted)
                 return false;
-            if (!_work.TryDequeue(out work) && !Shared._work.TryDequeue(out work))
+
+            var hasWork = _work.TryDequeue(out work);
+            if (!hasWork)
+                hasWork = Shared._work.TryDequeue(out work);
+            if (!hasWork)
             {
                 _wake = new TaskCompletionSource();
                 woken = _wake.Task;
@@ -170,7 +179,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
 
     private void Leave()
     {
-        TaskCompletionSource? next;
+        TaskCompletionSource? next = null;
         (SendOrPostCallback Callback, object? State)[] remainingWork;
         lock (Gate)
         {
@@ -180,7 +189,8 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
             _work.Clear();
 
             // This thread might have been woken for shared work, so wake another thread instead.
-            next = Shared._work.Count > 0 ? Shared.TakeWake_NeedsGate() : null;
+            if (Shared._work.Count > 0)
+                next = Shared.TakeWake_NeedsGate();
         }
 
         next?.SetResult();

@@ -20,7 +20,7 @@ internal static class LossThreads
     private static int _threads;
     private static int _sleeping;
 
-    // The threads that are not in a callback. A thread adds itself before it waits for the gate.
+    // The number of threads that aren't running a callback, including the sleeping ones. A thread counts itself before it waits for the gate.
     private static int _available;
 
     /// <summary>Cancels the tokens. Returns when they are canceled, and does not wait for their callbacks.</summary>
@@ -35,7 +35,8 @@ internal static class LossThreads
 
         foreach (var source in sources)
         {
-            for (var spin = default(SpinWait); !source.IsCancellationRequested;)
+            var spin = default(SpinWait);
+            while (!source.IsCancellationRequested)
                 spin.SpinOnce(sleep1Threshold: -1);
         }
     }
@@ -102,7 +103,8 @@ internal static class LossThreads
         lock (Gate)
         {
             _sleeping++;
-            for (var isSignaled = true; isSignaled && Waiting.Count == 0;)
+            var isSignaled = true;
+            while (isSignaled && Waiting.Count == 0)
                 isSignaled = Monitor.Wait(Gate, IdleMilliseconds);
             _sleeping--;
 

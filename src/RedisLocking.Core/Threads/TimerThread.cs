@@ -5,8 +5,7 @@ internal static class TimerThread
 {
     private static readonly object Gate = new();
     private static readonly long Start = TimeProvider.System.GetTimestamp();
-    private static readonly SortedSet<ThreadTimer> Armed = new(Comparer<ThreadTimer>.Create(static (left, right) =>
-        left.Due == right.Due ? left.Number.CompareTo(right.Number) : Nullable.Compare(left.Due, right.Due)));
+    private static readonly SortedSet<ThreadTimer> Armed = new(Comparer<ThreadTimer>.Create(CompareByDueTime));
 
     private static long _lastNumber;
     private static bool _isStarted;
@@ -34,6 +33,9 @@ internal static class TimerThread
                 Monitor.Pulse(Gate);
         }
     }
+
+    private static int CompareByDueTime(ThreadTimer left, ThreadTimer right) =>
+        left.Due == right.Due ? left.Number.CompareTo(right.Number) : Nullable.Compare(left.Due, right.Due);
 
     private static void StartThread_NeedsGate()
     {
@@ -71,7 +73,9 @@ internal static class TimerThread
     private static void Sleep_NeedsGate(TimeSpan? until, TimeSpan now)
     {
         _sleepsUntil = until ?? TimeSpan.MaxValue;
-        var milliseconds = until is { } due ? (int)Math.Min(Math.Ceiling((due - now).TotalMilliseconds), int.MaxValue) : Timeout.Infinite;
+        var milliseconds = Timeout.Infinite;
+        if (until is { } due)
+            milliseconds = (int)Math.Min(Math.Ceiling((due - now).TotalMilliseconds), int.MaxValue);
         Monitor.Wait(Gate, milliseconds);
 
         // The thread is awake and checks all timers before it sleeps again.

@@ -54,10 +54,15 @@ internal sealed class RecentDeadlocks
     /// <param name="waited">The length of the wait.</param>
     /// <param name="retryAfter">The suggested delay before a retry.</param>
     /// <param name="now">The current time.</param>
-    public LockDeadlockException? ExplainTimeout(LockName name, int permits, TimeSpan waited, TimeSpan? retryAfter, TimeSpan now) =>
-        _blocked.TryGetValue(name, out var blocked) && blocked.Holders >= permits && now - blocked.DetectedAt <= RetentionPeriod
-            ? new LockDeadlockException(name, waited, blocked.Cycle.ToWaits(blocked.RecordTime), retryAfter)
-            : null;
+    public LockDeadlockException? ExplainTimeout(LockName name, int permits, TimeSpan waited, TimeSpan? retryAfter, TimeSpan now)
+    {
+        if (!_blocked.TryGetValue(name, out var blocked))
+            return null;
+
+        var blocksAllPermits = blocked.Holders >= permits;
+        var isRecent = now - blocked.DetectedAt <= RetentionPeriod;
+        return blocksAllPermits && isRecent ? new LockDeadlockException(name, waited, blocked.Cycle.ToWaits(blocked.RecordTime), retryAfter) : null;
+    }
 
     /// <summary>Determines whether a victim was just aborted, so that the other waits in its cycle might be about to time out.</summary>
     public bool IsInHandoff(TimeSpan now) => _freed is { Count: > 0 } freed && freed.Values.Any(abortedAt => IsInHandoff(abortedAt, now));
@@ -67,9 +72,14 @@ internal sealed class RecentDeadlocks
     /// acquired the lock instead of them because it was first in the queue. If its next wait recreates the cycle, that wait must be the
     /// victim, or no caller would ever finish.
     /// </summary>
-    public bool MustYield(FlowRules rules, TimeSpan now) =>
-        !rules.HasQuickVictims && IsInHandoff(now)
-        && Array.Exists(FlowLeases.GetHeld(rules), lease => _freed.TryGetValue(lease.Name, out var abortedAt) && IsInHandoff(abortedAt, now));
+    public bool MustYield(FlowRules rules, TimeSpan now)
+    {
+        if (rules.HasQuickVictims || !IsInHandoff(now))
+            return false;
+
+        var held = FlowLeases.GetHeld(rules);
+        return Array.Exists(held, lease => _freed.TryGetValue(lease.Name, out var abortedAt) && IsInHandoff(abortedAt, now));
+    }
 
     private static bool IsInHandoff(TimeSpan abortedAt, TimeSpan now) => abortedAt <= now && now - abortedAt <= HandoffPeriod;
 

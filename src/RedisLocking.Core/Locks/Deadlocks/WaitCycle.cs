@@ -11,6 +11,7 @@ namespace RedisLocking.Core.Locks.Deadlocks;
 /// <param name="waits">The waits, starting with the victim. Each waits for a lock that the next one holds.</param>
 internal sealed class WaitCycle(WaitRecord[] waits)
 {
+    // How long a cycle can persist if none of its waits has a timeout.
     private static readonly TimeSpan DelayWithoutTimeout = TimeSpan.FromSeconds(30);
 
     // Reports are refreshed four times within this period. An older report might be a delayed duplicate, or its process might have crashed.
@@ -27,13 +28,12 @@ internal sealed class WaitCycle(WaitRecord[] waits)
     public LockName FreedByVictim => waits[^1].Name;
 
     /// <summary>
-    /// Gets the time at which the victim is aborted. Processes of the second release don't report their timeouts, so a cycle that includes
-    /// one of their waits is due immediately, as with a quick victim.
+    /// Gets the time at which the victim is aborted. A cycle is due immediately if any of its waits uses <see cref="VictimRule.Quick"/>, or
+    /// uses <see cref="VictimRule.Youngest"/> and therefore doesn't report its timeout.
     /// </summary>
-    public TimeSpan Due { get; } = Array.TrueForAll(waits, wait => wait.Rule == VictimRule.Late)
-        ? waits.Min(wait => wait.Due) ?? waits.Max(wait => wait.Since) + DelayWithoutTimeout
-        : waits.Max(wait => wait.Since);
+    public TimeSpan Due { get; } = GetDueTime(waits);
 
+    /// <summary>Determines whether the victim must be aborted now, which also requires a recent report of every wait.</summary>
     public bool IsDue(TimeSpan now) => now >= Due && Array.TrueForAll(waits, wait => wait.Confirmed >= Due - MaxReportAge);
 
     /// <summary>Creates the exception for the victim.</summary>
@@ -45,8 +45,19 @@ internal sealed class WaitCycle(WaitRecord[] waits)
     /// <summary>Logs a cycle that is not due yet.</summary>
     public void Log(ILogger logger, TimeSpan now)
     {
-        var steps = waits.Prepend(waits[^1]).Zip(waits, (previous, wait) => string.Create(
+        // Each caller holds the lock that the previous caller waits for.
+        var previousWaits = waits.Prepend(waits[^1]);
+        var steps = previousWaits.Zip(waits, (previous, wait) => string.Create(
             CultureInfo.InvariantCulture, $"a caller in process {wait.ProcessId} on {wait.Machine} holds '{previous.Name}' and waits for '{wait.Name}'"));
         logger.CycleFound(string.Join("; ", steps), Victim.Name, Math.Max(0, (Due - now).TotalSeconds));
+    }
+
+    private static TimeSpan GetDueTime(WaitRecord[] waits)
+    {
+        var formedAt = waits.Max(wait => wait.Since);
+        if (!Array.TrueForAll(waits, wait => wait.Rule == VictimRule.Late))
+            return formedAt;
+
+        return waits.Min(wait => wait.Due) ?? formedAt + DelayWithoutTimeout;
     }
 }

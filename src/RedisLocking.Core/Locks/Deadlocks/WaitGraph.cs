@@ -9,7 +9,9 @@ internal sealed class WaitGraph
     private WaitGraph(List<WaitRecord> waits)
     {
         _waits = waits;
-        _holders = waits.SelectMany(wait => wait.Holds, (wait, hold) => (wait, hold)).ToLookup(pair => pair.hold.Name, pair => (pair.wait, pair.hold.Token));
+        _holders = waits
+            .SelectMany(wait => wait.Holds, (wait, hold) => (wait, hold))
+            .ToLookup(pair => pair.hold.Name, pair => (pair.wait, pair.hold.Token));
     }
 
     /// <summary>
@@ -22,15 +24,27 @@ internal sealed class WaitGraph
     public static List<WaitCycle> FindCycles(IEnumerable<WaitRecord> waits, TimeSpan now)
     {
         var graph = Reduce(waits);
-        var byAge = graph._waits.OrderBy(wait => wait.Since).ThenBy(wait => wait.Id.Provider, StringComparer.Ordinal).ThenBy(wait => wait.Id.Number).ToList();
+        var byAge = graph._waits
+            .OrderBy(wait => wait.Since)
+            .ThenBy(wait => wait.Id.Provider, StringComparer.Ordinal)
+            .ThenBy(wait => wait.Id.Number)
+            .ToList();
 
-        // Processes of the second release abort these waits regardless of what this process decides, so their cycles need no other victim.
-        var aborted = byAge.Exists(wait => wait.Rule == VictimRule.Youngest)
-            ? graph.AddInOrder(byAge, isAborted: _ => true).Select(cycle => cycle.Victim).Where(wait => wait.Rule == VictimRule.Youngest)
-            : [];
+        // A process that uses VictimRule.Youngest aborts its victims regardless of what this process decides, so their cycles need no other
+        // victim.
+        IEnumerable<WaitRecord> aborted = [];
+        if (byAge.Exists(wait => wait.Rule == VictimRule.Youngest))
+        {
+            aborted = graph.AddInOrder(byAge, isAborted: _ => true)
+                .Select(cycle => cycle.Victim)
+                .Where(wait => wait.Rule == VictimRule.Youngest);
+        }
 
         // Prefer the wait that is about to time out, because it loses the least and its caller might expect to fail. The sort is stable.
-        var inOrder = byAge.Except(aborted).OrderBy(wait => wait.Rule).ThenBy(wait => wait.IsTry)
+        var inOrder = byAge
+            .Except(aborted)
+            .OrderBy(wait => wait.Rule)
+            .ThenBy(wait => wait.IsTry)
             .ThenByDescending(wait => wait is { Rule: VictimRule.Late, Due: { } due } ? due : TimeSpan.MaxValue);
         return graph.AddInOrder(inOrder, isAborted: cycle => cycle.IsDue(now));
     }
@@ -100,9 +114,15 @@ internal sealed class WaitGraph
         if (!reached.Contains(victim))
             return null;
 
-        foreach (var moment in reached.Select(wait => wait.Confirmed).Where(moment => Existed(victim, moment)).Distinct().OrderDescending())
+        var moments = reached
+            .Select(wait => wait.Confirmed)
+            .Where(moment => Existed(victim, moment))
+            .Distinct()
+            .OrderDescending();
+        foreach (var moment in moments)
         {
-            if (Reduce(reached.Where(wait => Existed(wait, moment))).FindCycle(victim) is { } cycle)
+            var snapshot = Reduce(reached.Where(wait => Existed(wait, moment)));
+            if (snapshot.FindCycle(victim) is { } cycle)
                 return new WaitCycle(cycle);
         }
 
@@ -121,7 +141,9 @@ internal sealed class WaitGraph
         {
             foreach (var (holder, _) in _holders[name])
             {
-                if (!candidates.Contains(holder) || !reached.Add(holder))
+                if (!candidates.Contains(holder))
+                    continue;
+                if (!reached.Add(holder))
                     continue;
                 if (seen.Add(holder.Name))
                     wanted.Enqueue(holder.Name);
@@ -131,8 +153,12 @@ internal sealed class WaitGraph
         return reached;
     }
 
-    // Tasks that share a lease count as one holder.
-    private bool IsBlocked(WaitRecord wait) => GetBlockers(wait).DistinctBy(holder => holder.Token).Skip(wait.Permits - 1).Any();
+    // A wait is blocked if the holders of all permits are waiting too. Tasks that share a lease count as one holder.
+    private bool IsBlocked(WaitRecord wait)
+    {
+        var holders = GetBlockers(wait).DistinctBy(holder => holder.Token);
+        return holders.Skip(wait.Permits - 1).Any();
+    }
 
     // A reader is also blocked by other readers, because it's queued only if a writer ahead of it waits for them.
     private IEnumerable<(WaitRecord Wait, long Token)> GetBlockers(WaitRecord wait) =>

@@ -6,6 +6,10 @@ namespace RedisLocking.Core.Locks.Deadlocks;
 /// </summary>
 internal sealed class WaitRecord
 {
+    private const double MaxFiniteWaitDays = 36_500;
+    private const double MinReserveMilliseconds = 250;
+    private const double MaxReserveMilliseconds = 1000;
+
     /// <summary>Gets an ID that is unique across all processes. It breaks ties between waits of the same age.</summary>
     public required (string Provider, long Number) Id { get; init; }
 
@@ -23,15 +27,17 @@ internal sealed class WaitRecord
     /// <summary>Gets the leases that the caller holds. Each is identified by its lock name and fencing token.</summary>
     public required IReadOnlyList<(LockName Name, long Token)> Holds { get; init; }
 
+    /// <summary>Gets the time at which the wait started.</summary>
     public required TimeSpan Since { get; init; }
 
+    /// <summary>Gets the last time at which the caller was known to be waiting.</summary>
     public required TimeSpan Confirmed { get; init; }
 
     public required VictimRule Rule { get; init; }
 
     /// <summary>
     /// Gets a value indicating whether the wait is preferred as the victim, because its caller gets null instead of an exception or must
-    /// yield to a previous cycle.
+    /// yield to a previous cycle (see <see cref="RecentDeadlocks.MustYield"/>).
     /// </summary>
     public bool IsTry { get; init; }
 
@@ -51,9 +57,14 @@ internal sealed class WaitRecord
     /// A tenth of the timeout, clamped to between 250 ms and 1 s, is reserved for the victim to release its locks. A timeout of 100 years
     /// or more is treated as infinite.
     /// </remarks>
-    public static TimeSpan? DueAfter(TimeSpan wait) => wait == Timeout.InfiniteTimeSpan || wait.TotalDays >= 36_500
-        ? null
-        : wait - TimeSpan.FromMilliseconds(Math.Clamp(wait.TotalMilliseconds / 10, 250, 1000));
+    public static TimeSpan? DueAfter(TimeSpan wait)
+    {
+        if (wait == Timeout.InfiniteTimeSpan || wait.TotalDays >= MaxFiniteWaitDays)
+            return null;
+
+        var reserveMilliseconds = Math.Clamp(wait.TotalMilliseconds / 10, MinReserveMilliseconds, MaxReserveMilliseconds);
+        return wait - TimeSpan.FromMilliseconds(reserveMilliseconds);
+    }
 
     /// <summary>Returns the leases that a waiter still holds, for <see cref="Holds"/>.</summary>
     /// <param name="leases">The leases that the waiter held when the wait started.</param>

@@ -1,5 +1,6 @@
 namespace RedisLocking.Core.Locks.DetachedLeases;
 
+/// <summary>Validates the TTL that a caller specifies when it detaches a lease.</summary>
 internal static class DetachedTtl
 {
     /// <exception cref="ArgumentOutOfRangeException">The TTL is below 100 ms or above 24 h.</exception>

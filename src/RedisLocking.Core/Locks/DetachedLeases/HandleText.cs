@@ -10,12 +10,13 @@ namespace RedisLocking.Core.Locks.DetachedLeases;
 /// handle from a handle whose lease no longer exists. It isn't a signature: a forged handle can be parsed, but it doesn't match any lease.
 /// </summary>
 /// <remarks>
-/// Version 2 adds the minimum hold time in ticks to each lock, and is written only if a lock has one. The first two releases reject this
-/// version, so they can't release such a lock too early.
+/// Version 2 adds the minimum hold time in ticks to each lock, and is written only if a lock has one. Library versions that don't support
+/// a minimum hold time reject such a handle, so they can't release its lock too early.
 /// </remarks>
 internal static class HandleText
 {
-    private const byte Version = 1, VersionWithMinHold = 2;
+    private const byte Version = 1;
+    private const byte VersionWithMinHold = 2;
     private const int ChecksumBytes = 4;
 
     public static LeaseHandle Write(IReadOnlyList<DetachedGrant> grants)
@@ -64,7 +65,7 @@ internal static class HandleText
         throw CreateInvalidHandleException(inner: null);
     }
 
-    /// <summary>Determines whether the handle is valid and contains a minimum hold time, which the first two releases reject.</summary>
+    /// <summary>Determines whether the handle is valid and contains a minimum hold time, which requires version 2 of the format.</summary>
     public static bool HasMinHold(LeaseHandle handle)
     {
         try
@@ -87,7 +88,9 @@ internal static class HandleText
         var grants = new List<DetachedGrant>();
         while (reader.BaseStream.Position < reader.BaseStream.Length)
             grants.Add(ReadGrant(reader, version));
-        return grants.Count is > 0 and <= ILockProvider.MaxLocks ? grants : throw new FormatException("The handle contains no lock or too many.");
+        if (grants.Count is 0 or > ILockProvider.MaxLocks)
+            throw new FormatException("The handle contains no lock or too many.");
+        return grants;
     }
 
     private static DetachedGrant ReadGrant(BinaryReader reader, byte version)
@@ -97,15 +100,20 @@ internal static class HandleText
         var ttl = TimeSpan.FromTicks(reader.Read7BitEncodedInt64());
         var token = new FencingToken(reader.Read7BitEncodedInt64());
         var name = new LockName(reader.ReadString());
+        var owner = reader.ReadString();
+        var minHoldTicks = version == VersionWithMinHold ? reader.Read7BitEncodedInt64() : 0;
+
+        // The options validate the values.
         var options = new LeaseOptions
         {
             Ttl = ttl,
-            Owner = reader.ReadString() is { Length: > 0 } label ? label : null,
-            MinHold = version == VersionWithMinHold && reader.Read7BitEncodedInt64() is not 0 and var ticks ? TimeSpan.FromTicks(ticks) : null,
+            Owner = owner.Length > 0 ? owner : null,
+            MinHold = minHoldTicks != 0 ? TimeSpan.FromTicks(minHoldTicks) : null,
         };
-        return secret.Length == DetachedGrant.SecretBytes && KindSuffix.IsValid(kind)
-            ? new DetachedGrant(name, kind, options.Owner, ttl, token, secret, options.MinHold)
-            : throw new FormatException("The handle contains an unknown kind of lock.");
+        if (secret.Length != DetachedGrant.SecretBytes || !KindSuffix.IsValid(kind))
+            throw new FormatException("The handle contains an unknown kind of lock.");
+
+        return new DetachedGrant(name, kind, options.Owner, ttl, token, secret, options.MinHold);
     }
 
     private static ReadOnlySpan<byte> ComputeChecksum(ReadOnlySpan<byte> bytes) => SHA256.HashData(bytes).AsSpan(0, ChecksumBytes);

@@ -23,11 +23,17 @@ internal sealed class JointDetachedLease(IReadOnlyList<IDetachedLease> parts) : 
         return remainingTimes.Contains(null) ? null : remainingTimes.Min();
     }
 
-    public async ValueTask<bool> RenewAsync(CancellationToken cancellationToken = default) =>
-        (await ForAllAsync(part => part.RenewAsync(cancellationToken)).ConfigureAwait(false)).All(renewed => renewed);
+    public async ValueTask<bool> RenewAsync(CancellationToken cancellationToken = default)
+    {
+        var results = await ForAllAsync(part => part.RenewAsync(cancellationToken)).ConfigureAwait(false);
+        return results.All(wasRenewed => wasRenewed);
+    }
 
-    public async ValueTask<bool> ReleaseAsync(CancellationToken cancellationToken = default) =>
-        (await ForAllAsync(part => part.ReleaseAsync(cancellationToken)).ConfigureAwait(false)).All(wasHeld => wasHeld);
+    public async ValueTask<bool> ReleaseAsync(CancellationToken cancellationToken = default)
+    {
+        var results = await ForAllAsync(part => part.ReleaseAsync(cancellationToken)).ConfigureAwait(false);
+        return results.All(wasHeld => wasHeld);
+    }
 
     public async ValueTask<ILockLease> HoldAsync(CancellationToken cancellationToken = default)
     {
@@ -35,12 +41,16 @@ internal sealed class JointDetachedLease(IReadOnlyList<IDetachedLease> parts) : 
         try
         {
             foreach (var part in parts)
-                held.Add(await part.HoldAsync(cancellationToken).ConfigureAwait(false));
+            {
+                var attached = await part.HoldAsync(cancellationToken).ConfigureAwait(false);
+                held.Add(attached);
+            }
+
             return new JointLease([.. held]);
         }
         catch
         {
-            // Return the leases that were already attached to the handle.
+            // Detach the leases that this call already holds, so that they belong only to the handle again.
             foreach (var lease in held)
                 await ReturnToHandleAsync(lease).ConfigureAwait(false);
             throw;

@@ -20,8 +20,13 @@ internal static class CallSite
         var trace = new StackTrace(skipFrames: 1, fNeedFileInfo: true);
         for (var index = 0; index < trace.FrameCount; index++)
         {
-            if (trace.GetFrame(index) is { } frame && DiagnosticMethodInfo.Create(frame) is { } method && IsApplicationCode(method))
-                return frame.GetFileName() is { } file ? $"{GetDisplayName(method)} ({file}:{frame.GetFileLineNumber()})" : GetDisplayName(method);
+            if (trace.GetFrame(index) is not { } frame)
+                continue;
+            if (DiagnosticMethodInfo.Create(frame) is not { } method || !IsApplicationCode(method))
+                continue;
+
+            var methodName = GetDisplayName(method);
+            return frame.GetFileName() is { } file ? $"{methodName} ({file}:{frame.GetFileLineNumber()})" : methodName;
         }
 
         return "framework code";

@@ -24,8 +24,12 @@ internal sealed class FlowWatch(Action<LockName, LockName, string, string> repor
     {
         foreach (var (held, name) in leases.SelectMany(_ => names, (lease, name) => (lease.Name, name)))
         {
-            if (held != name && RecordOrder(held, name, site) is { } opposite)
-                report(held, name, site, opposite);
+            if (held == name)
+                continue;
+
+            var oppositeSite = RecordOrder(held, name, site);
+            if (oppositeSite is not null)
+                report(held, name, site, oppositeSite);
         }
     }
 
@@ -36,7 +40,8 @@ internal sealed class FlowWatch(Action<LockName, LockName, string, string> repor
         if (lease is null)
             return null;
 
-        foreach (var part in lease.Parts is { Count: > 0 } parts ? parts : [lease])
+        var individualLeases = lease.Parts is { Count: > 0 } parts ? parts : [lease];
+        foreach (var part in individualLeases)
             _sites.AddOrUpdate(part, site);
         return lease;
     }

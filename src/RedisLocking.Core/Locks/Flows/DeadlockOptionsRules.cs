@@ -3,17 +3,23 @@ namespace RedisLocking.Core.Locks.Flows;
 /// <summary>Validates <see cref="DeadlockOptions"/>.</summary>
 internal static class DeadlockOptionsRules
 {
+    private static readonly TimeSpan MinSearchAfter = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxSearchAfter = TimeSpan.FromHours(1);
+
     /// <summary>Returns an error message that identifies the invalid option, or null if all options are valid.</summary>
     public static string? Validate(DeadlockOptions? options)
     {
         if (options is null)
             return "Deadlocks is null; to disable deadlock detection, set Deadlocks.Detect to false.";
-        if (options.SearchAfter < TimeSpan.FromMilliseconds(10) || options.SearchAfter > TimeSpan.FromHours(1))
+        if (options.SearchAfter < MinSearchAfter || options.SearchAfter > MaxSearchAfter)
             return $"Deadlocks.SearchAfter is {options.SearchAfter}; it must be between 10 ms and 1 h.";
-        if (options.Order is not { } order || order.Any(string.IsNullOrEmpty) || order.Distinct(StringComparer.Ordinal).Count() != order.Count)
+        if (!IsValidOrder(options))
             return "Deadlocks.Order must contain distinct, non-empty lock name prefixes.";
         return Validate(options.Recursion, nameof(options.Recursion)) ?? Validate(options.OutOfOrder, nameof(options.OutOfOrder));
     }
+
+    private static bool IsValidOrder(DeadlockOptions options) =>
+        options.Order is { } order && !order.Any(string.IsNullOrEmpty) && order.Distinct(StringComparer.Ordinal).Count() == order.Count;
 
     private static string? Validate(LockRuleAction? action, string option) =>
         action is { } set && !Enum.IsDefined(set) ? $"Deadlocks.{option} is {set}; it must be Allow, Log or Refuse." : null;

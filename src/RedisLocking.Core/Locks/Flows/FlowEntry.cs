@@ -31,7 +31,8 @@ internal sealed class FlowEntry
     {
         for (var entry = FirstHeld(Latest.Value); entry is not null; entry = FirstHeld(entry._previous))
         {
-            foreach (var lease in entry._lease!.Parts is { Count: > 0 } parts ? parts : [entry._lease])
+            var individualLeases = entry._lease!.Parts is { Count: > 0 } parts ? parts : [entry._lease];
+            foreach (var lease in individualLeases)
                 yield return lease;
         }
     }
@@ -59,7 +60,9 @@ internal sealed class FlowEntry
         }
 
         // If the list is full, drop its latest entry. Removing an older entry would also remove it from the flows that share it.
-        return Latest.Value = new FlowEntry(count < MaxEntries ? previous : previous!._previous);
+        var added = new FlowEntry(count < MaxEntries ? previous : previous!._previous);
+        Latest.Value = added;
+        return added;
     }
 
     /// <summary>Records the result of the request.</summary>

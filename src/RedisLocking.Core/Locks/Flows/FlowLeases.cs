@@ -11,14 +11,24 @@ internal static class FlowLeases
     public static bool Any => FlowEntry.HasLeases || Scopes.Lease is not null;
 
     /// <summary>Returns the leases of the current async flow that belong to the provider with the specified rules.</summary>
-    public static LockLease[] GetHeld(FlowRules rules) =>
-        Any ? [.. FlowEntry.GetLeases().Concat(Scopes.Leases).OfType<LockLease>().Where(lease => lease.Rules == rules && lease.IsHeld).Distinct()] : [];
+    public static LockLease[] GetHeld(FlowRules rules)
+    {
+        if (!Any)
+            return [];
+
+        var leases = FlowEntry.GetLeases()
+            .Concat(Scopes.Leases)
+            .OfType<LockLease>()
+            .Where(lease => lease.Rules == rules && lease.IsHeld)
+            .Distinct();
+        return [.. leases];
+    }
 
     /// <summary>Returns the leases that the async flow of a captured execution context holds from the provider with the specified rules.</summary>
     public static LockLease[] GetHeld(FlowRules rules, ExecutionContext flow)
     {
         LockLease[] leases = [];
-        ExecutionContext.Run(flow, _ => leases = GetHeld(rules), null);
+        ExecutionContext.Run(flow, _ => leases = GetHeld(rules), state: null);
         return leases;
     }
 
@@ -41,5 +51,8 @@ internal static class FlowLeases
 
     // The innermost lease of that name may be a shared one, or belong to another provider.
     private static LockLease? FindAmongScopes(DistributedLock wanted) =>
-        Scopes.Leases.SelectMany(HeldLeaseExtensions.Flatten).OfType<LockLease>().FirstOrDefault(wanted.IsLockOf);
+        Scopes.Leases
+            .SelectMany(HeldLeaseExtensions.Flatten)
+            .OfType<LockLease>()
+            .FirstOrDefault(wanted.IsLockOf);
 }

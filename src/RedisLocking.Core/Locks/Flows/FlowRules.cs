@@ -13,8 +13,8 @@ namespace RedisLocking.Core.Locks.Flows;
 /// <param name="watch">See <see cref="Watch"/>.</param>
 internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWatch? watch = null)
 {
-    private readonly LockRuleAction _recursion = options.Recursion ?? (watch is null ? LockRuleAction.Allow : LockRuleAction.Log);
-    private readonly LockRuleAction _outOfOrder = options.OutOfOrder ?? (options.Order.Count == 0 ? LockRuleAction.Allow : LockRuleAction.Refuse);
+    private readonly LockRuleAction _recursion = options.Recursion ?? GetDefaultRecursionAction(watch);
+    private readonly LockRuleAction _outOfOrder = options.OutOfOrder ?? GetDefaultOutOfOrderAction(options);
     private readonly LockOrder _order = new([.. options.Order]);
 
     /// <summary>Creates the rules of the default options.</summary>
@@ -50,8 +50,9 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
     /// </remarks>
     public FlowEntry AddEntry(DistributedLock requested, TimeSpan wait)
     {
-        var expectsGrant = wait != TimeSpan.Zero || !requested.ExcludesItself;
-        return FlowEntry.Add(passedOn: expectsGrant && _recursion != LockRuleAction.Refuse ? requested : null);
+        var expectsToAcquire = wait != TimeSpan.Zero || !requested.ExcludesItself;
+        var assumesLeaseWasPassedOn = expectsToAcquire && _recursion != LockRuleAction.Refuse;
+        return FlowEntry.Add(passedOn: assumesLeaseWasPassedOn ? requested : null);
     }
 
     /// <summary>Checks that the async flow doesn't already hold an individual lock.</summary>
@@ -60,7 +61,9 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
     {
         if (FlowLeases.FindScoped(requested) is { IsLive: true } scoped)
             throw CreateHeldByFlowException(scoped);
-        if ((_recursion == LockRuleAction.Allow && !requested.SharesHeld) || !FlowEntry.HasLeases)
+
+        var checksAcquiredLeases = _recursion != LockRuleAction.Allow || requested.SharesHeld;
+        if (!checksAcquiredLeases || !FlowEntry.HasLeases)
             return;
         if (Array.Find(FlowLeases.GetHeld(this), requested.IsLockOf) is not { IsLive: true } held)
             return;
@@ -79,13 +82,20 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
     {
         if (_outOfOrder == LockRuleAction.Allow || wait == TimeSpan.Zero)
             return;
-        if (_order.FindViolation(FlowLeases.GetHeld(this).Select(lease => lease.Name), requested.Names) is not var (name, held))
+
+        var heldNames = FlowLeases.GetHeld(this).Select(lease => lease.Name);
+        if (_order.FindViolation(heldNames, requested.Names) is not var (name, held))
             return;
 
         if (_outOfOrder == LockRuleAction.Refuse)
             throw new LockOrderException(name, held);
         logger.OutOfOrder(name, held, CallSite.Capture());
     }
+
+    private static LockRuleAction GetDefaultRecursionAction(FlowWatch? watch) => watch is null ? LockRuleAction.Allow : LockRuleAction.Log;
+
+    private static LockRuleAction GetDefaultOutOfOrderAction(DeadlockOptions options) =>
+        options.Order.Count == 0 ? LockRuleAction.Allow : LockRuleAction.Refuse;
 
     private LockHeldByFlowException CreateHeldByFlowException(LockLease held) =>
         new(held.Name, watch is null ? null : $"It was acquired at {watch.GetCallSite(held)} and requested again at {CallSite.Capture()}.");

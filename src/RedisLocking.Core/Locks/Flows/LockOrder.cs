@@ -27,6 +27,7 @@ internal sealed class LockOrder(string[] prefixes) : IComparer<LockName>
         return byPosition != 0 ? byPosition : NameOrder.Compare(x!.Value, y!.Value);
     }
 
+    // Returns the index of the longest prefix that matches. A name that matches no prefix comes after all others.
     private int GetPosition(LockName name)
     {
         var position = prefixes.Length;

@@ -80,7 +80,11 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
 
     private void WarnIfStartedByOtherApplication(DateTimeOffset occurrence, JobStatus status)
     {
-        if (WarnsAboutOtherApplications && status.LastStarted >= occurrence && status.StartedBy is { } other && !other.IsSameApplication(Scheduler))
+        if (!WarnsAboutOtherApplications)
+            return;
+
+        var hasStarted = status.LastStarted >= occurrence;
+        if (hasStarted && status.StartedBy is { } other && !other.IsSameApplication(Scheduler))
             logger?.JobIsTaken(Name, JobSchedulers.GetDisplayName(Scheduler), occurrence, JobSchedulers.GetDisplayName(other));
     }
 

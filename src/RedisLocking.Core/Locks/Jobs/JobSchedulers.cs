@@ -18,14 +18,21 @@ internal static class JobSchedulers
     /// </summary>
     public static string? Sanitize(string? text)
     {
+        // A rune can take two UTF-16 code units.
         var runes = (text ?? "").EnumerateRunes().Take(JobScheduler.MaxLength / 2);
         var printable = string.Concat(runes.Where(static rune => !System.Text.Rune.IsControl(rune)));
         return string.IsNullOrWhiteSpace(printable) ? null : printable.Trim();
     }
 
-    public static bool IsSameApplication(this JobScheduler scheduler, JobScheduler other) =>
-        scheduler.Application == other.Application
-        && (scheduler.Environment is null || other.Environment is null || scheduler.Environment.Equals(other.Environment, StringComparison.OrdinalIgnoreCase));
+    /// <summary>Determines whether two schedulers belong to the same application. Environments are compared only if both have one.</summary>
+    public static bool IsSameApplication(this JobScheduler scheduler, JobScheduler other)
+    {
+        if (scheduler.Application != other.Application)
+            return false;
+        if (scheduler.Environment is null || other.Environment is null)
+            return true;
+        return scheduler.Environment.Equals(other.Environment, StringComparison.OrdinalIgnoreCase);
+    }
 
     /// <summary>Formats the application and its environment for a message.</summary>
     public static string GetDisplayName(JobScheduler scheduler) =>

@@ -44,10 +44,14 @@ internal static class Occurrences
         }
     }
 
-    public static ArgumentOutOfRangeException CreateAlreadySettledException(DateTimeOffset occurrence, LockName job) => new(nameof(occurrence), string.Create(
-        CultureInfo.InvariantCulture,
-        $"Job '{job}' cannot be completed for {occurrence:u}, because another lease has completed that occurrence, or a later one has started. "
-        + $"The lease still holds the lock. Complete the occurrence that it started."));
+    public static ArgumentOutOfRangeException CreateAlreadySettledException(DateTimeOffset occurrence, LockName job)
+    {
+        var message = string.Create(
+            CultureInfo.InvariantCulture,
+            $"Job '{job}' cannot be completed for {occurrence:u}, because another lease has completed that occurrence, or a later one has started. "
+            + $"The lease still holds the lock. Complete the occurrence that it started.");
+        return new ArgumentOutOfRangeException(nameof(occurrence), message);
+    }
 
     public static ArgumentOutOfRangeException CreateTooFarAheadException(DateTimeOffset occurrence, LockName job, DateTimeOffset now)
     {

@@ -12,21 +12,25 @@ internal readonly record struct JointAttempt(ILockLease[]? Leases, LockName? Con
     /// <summary>Gets the deadlock that caused the conflict, or null.</summary>
     public LockDeadlockException? Deadlock { get; init; }
 
-    public static JointAttempt Granted(ILockLease[] leases) => new(leases, null, null);
+    public static JointAttempt Granted(ILockLease[] leases) => new(leases, ConflictingName: null, RetryAfter: null);
 
-    public static JointAttempt Conflict(LockName conflictingName, TimeSpan? retryAfter) => new(null, conflictingName, retryAfter);
+    public static JointAttempt Conflict(LockName conflictingName, TimeSpan? retryAfter) => new(Leases: null, conflictingName, retryAfter);
 
     /// <summary>Returns one lease for all locks. On a conflict, returns null or throws, as <paramref name="onConflict"/> specifies.</summary>
     /// <param name="order">The indexes of the locks in acquisition order.</param>
     /// <param name="wait">The maximum wait time that the caller specified.</param>
-    /// <param name="onConflict">Whether a conflict throws or returns null.</param>
+    /// <param name="onConflict">A value that specifies whether a conflict throws or returns null.</param>
     /// <exception cref="LockConflictException">
     /// The attempt resulted in a conflict, and <paramref name="onConflict"/> is <see cref="OnConflict.Throw"/>.
     /// </exception>
     public ILockLease? ToLease(int[] order, TimeSpan wait, OnConflict onConflict)
     {
         if (Leases is not { } leases)
-            return onConflict == OnConflict.ReturnNull ? null : throw Deadlock ?? new LockConflictException(ConflictingName!, wait, RetryAfter);
+        {
+            if (onConflict == OnConflict.ReturnNull)
+                return null;
+            throw Deadlock ?? new LockConflictException(ConflictingName!, wait, RetryAfter);
+        }
 
         // A shared part isn't a LockLease, so it retains the minimum hold time of its outer call.
         foreach (var lease in leases)

@@ -67,9 +67,14 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
         {
             var release = GetPartInReleaseOrder(index).ReleaseAsync();
             if (release.IsCompletedSuccessfully)
+            {
                 allWereHeld &= release.Result;
+            }
             else
-                (pending ??= []).Add(release.AsTask());
+            {
+                pending ??= [];
+                pending.Add(release.AsTask());
+            }
         }
 
         return pending is null ? ValueTask.FromResult(allWereHeld) : WaitForReleasesAsync(pending, allWereHeld);
@@ -82,9 +87,17 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
         for (var index = 0; index < _parts.Length; index++)
         {
             var part = GetPartInReleaseOrder(index);
-            var disposal = part is IBackgroundReleasable { ReleasesInBackground: true } ? part.DisposeAsync().AsTask() : ReleaseQuietlyAsync(part);
+            Task disposal;
+            if (part is IBackgroundReleasable { ReleasesInBackground: true })
+                disposal = part.DisposeAsync().AsTask();
+            else
+                disposal = ReleaseQuietlyAsync(part);
+
             if (!disposal.IsCompletedSuccessfully)
-                (pending ??= []).Add(disposal);
+            {
+                pending ??= [];
+                pending.Add(disposal);
+            }
         }
 
         return pending is null ? ValueTask.CompletedTask : new ValueTask(Task.WhenAll(pending));
@@ -113,7 +126,9 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
         }
         catch (LockException)
         {
-            var releases = parts.Where(part => part.IsCompletedSuccessfully).Select(part => ReleaseDetachedAsync(part.Result, isUnused));
+            var releases = parts
+                .Where(part => part.IsCompletedSuccessfully)
+                .Select(part => ReleaseDetachedAsync(part.Result, isUnused));
             await Task.WhenAll(releases).ConfigureAwait(false);
             throw;
         }
@@ -133,8 +148,11 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
 
     private ILockLease GetPartInReleaseOrder(int position) => _parts[_order is null ? position : _order[position]];
 
-    private static async ValueTask<bool> WaitForReleasesAsync(List<Task<bool>> releases, bool allWereHeld) =>
-        (await Task.WhenAll(releases).ConfigureAwait(false)).All(wasHeld => wasHeld) && allWereHeld;
+    private static async ValueTask<bool> WaitForReleasesAsync(List<Task<bool>> releases, bool allWereHeld)
+    {
+        var results = await Task.WhenAll(releases).ConfigureAwait(false);
+        return results.All(wasHeld => wasHeld) && allWereHeld;
+    }
 
     private static async Task ReleaseDetachedAsync(Detachment detached, bool isUnused)
     {

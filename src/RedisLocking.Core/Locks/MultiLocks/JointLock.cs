@@ -72,7 +72,9 @@ internal abstract class JointLock : DistributedLock
     {
         foreach (var part in Locks.Where((_, index) => shared[index] is null))
             part.EnforceFlowRules(wait);
-        return FlowEntry.Add().CompleteAsync(AcquireOthersAsync(shared, wait, onConflict, cancellationToken));
+
+        var entry = FlowEntry.Add();
+        return entry.CompleteAsync(AcquireOthersAsync(shared, wait, onConflict, cancellationToken));
     }
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
@@ -86,7 +88,10 @@ internal abstract class JointLock : DistributedLock
         else
         {
             var immediate = await TryAcquireAllBeforeWaitAsync(budget, cancellationToken).ConfigureAwait(false);
-            attempt = immediate ?? await AcquireInOrderAsync(budget, onConflict, cancellationToken).ConfigureAwait(false);
+            if (immediate is not null)
+                attempt = immediate.Value;
+            else
+                attempt = await AcquireInOrderAsync(budget, onConflict, cancellationToken).ConfigureAwait(false);
         }
 
         return attempt.ToLease(Order, wait, onConflict);
@@ -100,7 +105,8 @@ internal abstract class JointLock : DistributedLock
     {
         try
         {
-            return await TryAcquireAllAsync(cancellationToken).ConfigureAwait(false) is { Leases: not null } granted ? granted : null;
+            var attempt = await TryAcquireAllAsync(cancellationToken).ConfigureAwait(false);
+            return attempt.Leases is not null ? attempt : null;
         }
         catch (LockUnavailableException failure) when (wait.Remaining != TimeSpan.Zero && Locks[0].ContinuesWaitingAfter(failure))
         {
@@ -131,9 +137,12 @@ internal abstract class JointLock : DistributedLock
             for (; acquiredCount < Order.Length; acquiredCount++)
             {
                 var index = Order[acquiredCount];
-                var lease = shared?[index] ?? await Locks[index].AcquirePartAsync(wait.Remaining, onConflict, cancellationToken).ConfigureAwait(false);
+                var lease = shared?[index];
                 if (lease is null)
-                    return JointAttempt.Conflict(Locks[index].Name, null);
+                    lease = await Locks[index].AcquirePartAsync(wait.Remaining, onConflict, cancellationToken).ConfigureAwait(false);
+                if (lease is null)
+                    return JointAttempt.Conflict(Locks[index].Name, retryAfter: null);
+
                 leases[index] = lease;
                 FlowLeases.AddToFlow(lease);
             }

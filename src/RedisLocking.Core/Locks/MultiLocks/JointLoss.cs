@@ -24,8 +24,8 @@ internal sealed class JointLoss
     {
         get
         {
-            // Check each part directly, because that reads its clock, and because the callback that links the tokens might not have run
-            // yet.
+            // Check each part directly, because reading its token detects that it has expired, and because the callback that links the
+            // tokens might not have run yet.
             for (var index = 0; index < _parts.Length && !_source.IsCancellationRequested; index++)
             {
                 if (_getToken(_parts[index]) is { IsCancellationRequested: true } lost)
