@@ -26,10 +26,11 @@ internal sealed class HeldLease(Func<(ILockLease? Lease, IReadOnlyList<ILockLeas
 
     public ILockLease? Find(LockName name)
     {
-        if (Current is not ({ } held, var parts))
+        var (lease, parts) = Current;
+        if (lease is null)
             return null;
         if (parts.Count == 0)
-            return held.Name == name ? held : null;
+            return lease.Name == name ? lease : null;
 
         foreach (var part in parts)
         {

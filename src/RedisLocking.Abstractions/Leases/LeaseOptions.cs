@@ -92,6 +92,10 @@ public sealed record LeaseOptions
     /// </remarks>
     public bool? ReleaseInBackground { get; init; }
 
-    private static TimeSpan? ValidateRange(TimeSpan? value, TimeSpan min, TimeSpan max, string option, string allowed) =>
-        value is null || (value >= min && value <= max) ? value : throw new ArgumentOutOfRangeException(option, value, $"{option} must be {allowed}.");
+    private static TimeSpan? ValidateRange(TimeSpan? value, TimeSpan min, TimeSpan max, string option, string allowed)
+    {
+        if (value < min || value > max)
+            throw new ArgumentOutOfRangeException(option, value, $"{option} must be {allowed}.");
+        return value;
+    }
 }

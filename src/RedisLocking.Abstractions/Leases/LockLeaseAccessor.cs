@@ -66,7 +66,9 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
     public IDisposable Follow(Func<(ILockLease? Lease, IReadOnlyList<ILockLease> Parts)> current)
     {
         ArgumentNullException.ThrowIfNull(current);
-        return CurrentScope.Value = new HeldLease(current, FindInnermost());
+        var scope = new HeldLease(current, FindInnermost());
+        CurrentScope.Value = scope;
+        return scope;
     }
 
     // An async flow can outlive its scope, so skip the scopes that have no lease and use the enclosing one.

@@ -18,8 +18,11 @@ public static class ReadWriteLeaseExtensions
     /// remains valid.
     /// </exception>
     /// <inheritdoc cref="TryUpgradeAsync"/>
-    public static async ValueTask<ILockLease> UpgradeAsync(this ILockLease lease, TimeSpan wait, CancellationToken cancellationToken = default) =>
-        await lease.TryUpgradeAsync(wait, cancellationToken).ConfigureAwait(false) ?? throw new LockConflictException(lease.Name, wait);
+    public static async ValueTask<ILockLease> UpgradeAsync(this ILockLease lease, TimeSpan wait, CancellationToken cancellationToken = default)
+    {
+        var upgraded = await lease.TryUpgradeAsync(wait, cancellationToken).ConfigureAwait(false);
+        return upgraded ?? throw new LockConflictException(lease.Name, wait);
+    }
 
     /// <summary>
     /// Downgrades a lease of <see cref="ILockProvider.WriteLock"/> to a read lease. See <see cref="IReadWriteLease.DowngradeAsync"/>.
@@ -32,16 +35,19 @@ public static class ReadWriteLeaseExtensions
     private static IReadWriteLease AsReadWriteLease(ILockLease lease, string operation)
     {
         ArgumentNullException.ThrowIfNull(lease);
-        if (lease is not IReadWriteLease && lease.Parts is [_])
+        if (lease is IReadWriteLease readWriteLease)
+            return readWriteLease;
+
+        var isShared = lease.Parts is [_];
+        if (isShared)
         {
             throw new InvalidOperationException(
                 $"The lease on lock '{lease.Name}' is shared with an outer call, so it cannot be {operation} here. "
                 + "Acquire the lock in the required mode in the outer call.");
         }
 
-        return lease as IReadWriteLease
-            ?? throw new InvalidOperationException(
-                $"The lease on lock '{lease.Name}' cannot be {operation}, "
-                + $"because it was not acquired with {nameof(ILockProvider.ReadLock)} or {nameof(ILockProvider.WriteLock)}.");
+        throw new InvalidOperationException(
+            $"The lease on lock '{lease.Name}' cannot be {operation}, "
+            + $"because it was not acquired with {nameof(ILockProvider.ReadLock)} or {nameof(ILockProvider.WriteLock)}.");
     }
 }

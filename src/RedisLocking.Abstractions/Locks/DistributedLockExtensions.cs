@@ -100,7 +100,10 @@ public static class DistributedLockExtensions
         var work = WithoutResult(body);
 
         var lease = await distributedLock.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
-        return lease is not null && await RunUnderLeaseAsync(lease, work, cancellationToken).ConfigureAwait(false);
+        if (lease is null)
+            return false;
+
+        return await RunUnderLeaseAsync(lease, work, cancellationToken).ConfigureAwait(false);
     }
 
     private static Func<ILockLease, CancellationToken, Task<bool>> WithoutResult(Func<ILockLease, CancellationToken, Task> body)
@@ -132,7 +135,8 @@ public static class DistributedLockExtensions
                     lease.Name, $"The lease on lock '{lease.Name}' was lost while the work was running, so the work was canceled.", cancellation);
             }
 
-            await ReleaseOrThrowIfLostAsync(GetLatestOrThrowIfLost(lease)).ConfigureAwait(false);
+            var latest = GetLatestOrThrowIfLost(lease);
+            await ReleaseOrThrowIfLostAsync(latest).ConfigureAwait(false);
             return result;
         }
         finally
@@ -154,9 +158,9 @@ public static class DistributedLockExtensions
             return lease;
         }
 
-        return replaced.LostWithReplacements.IsCancellationRequested
-            ? throw new LockLostException(lease.Name, $"The upgraded or downgraded lease on lock '{lease.Name}' was lost while the work was running.")
-            : replaced.Latest;
+        if (replaced.LostWithReplacements.IsCancellationRequested)
+            throw new LockLostException(lease.Name, $"The upgraded or downgraded lease on lock '{lease.Name}' was lost while the work was running.");
+        return replaced.Latest;
     }
 
     private static async Task ReleaseOrThrowIfLostAsync(ILockLease lease)
@@ -165,7 +169,8 @@ public static class DistributedLockExtensions
             return;
         try
         {
-            if (await lease.ReleaseAsync().ConfigureAwait(false))
+            var wasHeld = await lease.ReleaseAsync().ConfigureAwait(false);
+            if (wasHeld)
                 return;
         }
         catch (LockUnavailableException)

@@ -81,8 +81,10 @@ public interface IDistributedLock
     /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>
     async ValueTask<LeaseHandle?> TryAcquireDetachedAsync(TimeSpan wait, CancellationToken cancellationToken = default)
     {
-        if (await TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false) is not { } lease)
+        var lease = await TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
+        if (lease is null)
             return null;
+
         await using (lease.ConfigureAwait(false))
         {
             cancellationToken.ThrowIfCancellationRequested();

@@ -8,11 +8,11 @@ public class LockConflictException : LockException
     /// <param name="waited">How long the caller waited.</param>
     /// <param name="retryAfter">The suggested delay before a retry, or null.</param>
     public LockConflictException(LockName name, TimeSpan waited, TimeSpan? retryAfter = null)
-        : base(name, CreateMessage(name, waited), null)
+        : base(name, CreateMessage(name, waited), innerException: null)
         => RetryAfter = retryAfter;
 
     private protected LockConflictException(string message, LockName name, TimeSpan? retryAfter = null)
-        : base(name, message, null)
+        : base(name, message, innerException: null)
         => RetryAfter = retryAfter;
 
     /// <summary>Gets the suggested delay before a retry, or null if there is none. It's 1 second, or less if the holder's lease must expire sooner.</summary>

@@ -30,7 +30,10 @@ public sealed class LockName : IEquatable<LockName>
 
         var bytes = CountBytes(value);
         if (bytes > MaxBytes)
-            throw new ArgumentException($"A lock name must be 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{Printable.Text(value, 64)}'.", nameof(value));
+        {
+            var excerpt = Printable.Text(value, Printable.MaxExcerptLength);
+            throw new ArgumentException($"A lock name must be 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{excerpt}'.", nameof(value));
+        }
 
         Value = value;
     }

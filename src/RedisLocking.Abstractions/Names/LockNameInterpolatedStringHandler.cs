@@ -11,6 +11,8 @@ namespace RedisLocking;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct LockNameInterpolatedStringHandler
 {
+    private const int EstimatedValueLength = 16;
+
     private readonly StringBuilder _name;
     private readonly State _state;
 
@@ -19,7 +21,7 @@ public readonly ref struct LockNameInterpolatedStringHandler
     /// <param name="formattedCount">The number of values.</param>
     public LockNameInterpolatedStringHandler(int literalLength, int formattedCount)
     {
-        _name = new StringBuilder(literalLength + (formattedCount * 16));
+        _name = new StringBuilder(literalLength + (formattedCount * EstimatedValueLength));
         _state = new State();
     }
 
@@ -45,7 +47,10 @@ public readonly ref struct LockNameInterpolatedStringHandler
 
         var text = value is IFormattable formattable ? formattable.ToString(format, CultureInfo.InvariantCulture) : value?.ToString();
         if (text is null)
-            throw new ArgumentException($"A value in a lock name is null (after '{Printable.Text(_name.ToString(), 64)}').", nameof(value));
+        {
+            var excerpt = Printable.Text(_name.ToString(), Printable.MaxExcerptLength);
+            throw new ArgumentException($"A value in a lock name is null (after '{excerpt}').", nameof(value));
+        }
 
         _name.Append(NameValue.Escape(text));
         _state.NeedsSeparator = true;

@@ -13,6 +13,9 @@ internal static class NameValue
 {
     public const string SeparatorDisplayList = ": / | , ; = & # ?";
 
+    // This extra capacity is enough for eight escaped characters.
+    private const int ExtraCapacity = 16;
+
     private static readonly SearchValues<char> Separators = SearchValues.Create(":/|,;=&#?");
     private static readonly SearchValues<char> Escaped = SearchValues.Create(":/|,;=&#?%{}");
 
@@ -23,11 +26,13 @@ internal static class NameValue
 
     private static string EscapeCore(ReadOnlySpan<char> value)
     {
-        var escaped = new StringBuilder(value.Length + 16);
-        while (value.IndexOfAny(Escaped) is var index and >= 0)
+        var escaped = new StringBuilder(value.Length + ExtraCapacity);
+        var index = value.IndexOfAny(Escaped);
+        while (index >= 0)
         {
             escaped.Append(value[..index]).Append(CultureInfo.InvariantCulture, $"%{(int)value[index]:X2}");
             value = value[(index + 1)..];
+            index = value.IndexOfAny(Escaped);
         }
 
         return escaped.Append(value).ToString();

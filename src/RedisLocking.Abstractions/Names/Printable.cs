@@ -6,6 +6,10 @@ namespace RedisLocking.Names;
 /// <summary>Makes user-supplied text safe to print on one line of a log, a console or an error message.</summary>
 internal static class Printable
 {
+    /// <summary>The maximum number of characters of an invalid name that an error message quotes.</summary>
+    public const int MaxExcerptLength = 64;
+
+    /// <summary>Escapes unsafe characters, and replaces the text after <paramref name="maxLength"/> characters with an ellipsis.</summary>
     public static string Text(string value, int maxLength = int.MaxValue)
     {
         if (value.Length <= maxLength && !value.Any(NeedsEscape))
@@ -20,7 +24,9 @@ internal static class Printable
                 printable.Append(character);
         }
 
-        return value.Length > maxLength ? printable.Append('…').ToString() : printable.ToString();
+        if (value.Length > maxLength)
+            printable.Append('…');
+        return printable.ToString();
     }
 
     // Besides control characters, this escapes line separators, paragraph separators, and marks that reverse the

@@ -1,5 +1,6 @@
 namespace RedisLocking.Names;
 
+/// <summary>Validates UTF-16 text.</summary>
 internal static class Utf16
 {
     /// <summary>Returns the index of the first unpaired surrogate, which UTF-8 cannot encode. Returns -1 if there is none.</summary>
@@ -12,7 +13,8 @@ internal static class Utf16
                 return -1;
 
             index += skipped;
-            if (!char.IsHighSurrogate(text[index]) || index + 1 == text.Length || !char.IsLowSurrogate(text[index + 1]))
+            var isPair = index + 1 < text.Length && char.IsSurrogatePair(text[index], text[index + 1]);
+            if (!isPair)
                 return index;
             index++;
         }
