@@ -32,8 +32,11 @@ internal sealed class ForcedReleaseHandler(LeaseHost host, Func<LockEntry, LockS
         try
         {
             // A forced release revokes all leases on a lock, so checking one of them is enough.
-            if (await getStore(first).CheckAsync(first.Keys, first.Id).ConfigureAwait(false) >= 0)
+            var remainingMilliseconds = await getStore(first).CheckAsync(first.Keys, first.Id).ConfigureAwait(false);
+            if (remainingMilliseconds >= 0)
                 return;
+
+            // Redis rejects the renewals, which marks the entries as lost.
             foreach (var entry in entries)
                 entry.RenewSoon();
         }

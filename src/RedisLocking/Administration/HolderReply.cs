@@ -18,7 +18,13 @@ internal static class HolderReply
     {
         var holders = new LockHolder[(parts.Length - start) / 2];
         for (var index = 0; index < holders.Length; index++)
-            holders[index] = ParseHolder((string)parts[start + (2 * index)]!, ParseMilliseconds(parts[start + (2 * index) + 1]), now);
+        {
+            var position = start + (2 * index);
+            var leaseId = (string)parts[position]!;
+            var expiresAt = ParseMilliseconds(parts[position + 1]);
+            holders[index] = ParseHolder(leaseId, expiresAt, now);
+        }
+
         return holders;
     }
 
@@ -28,9 +34,11 @@ internal static class HolderReply
     private static LockHolder ParseHolder(string leaseId, long expiresAt, long now)
     {
         var parsed = LeaseIdText.Read(leaseId);
+
+        // An expiration time of 0 means that the lease never expires.
+        TimeSpan? expiresIn = expiresAt == 0 ? null : TimeSpan.FromMilliseconds(Math.Max(expiresAt - now, 0));
         return new LockHolder(
-            leaseId, parsed.Owner, parsed.Machine, parsed.ProcessId, parsed.IsDetached, KindSuffix.GetMode(leaseId), parsed.Since,
-            expiresAt == 0 ? null : TimeSpan.FromMilliseconds(Math.Max(expiresAt - now, 0)));
+            leaseId, parsed.Owner, parsed.Machine, parsed.ProcessId, parsed.IsDetached, KindSuffix.GetMode(leaseId), parsed.Since, expiresIn);
     }
 
     private static QueuedWaiter ParseWaiter(string id)

@@ -21,10 +21,12 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
     /// </summary>
     private const int MaxStepsPerPage = 20;
 
+    private const int MinKeysPerStep = 64;
     private const int MaxRestarts = 10;
+    private const int SourceIdDigits = 12;
 
     private readonly Lock _gate = new();
-    private readonly string _sourceId = RandomNumberGenerator.GetHexString(12, lowercase: true);
+    private readonly string _sourceId = RandomNumberGenerator.GetHexString(SourceIdDigits, lowercase: true);
     private Task _nextChange = Task.CompletedTask;
     private long _connections;
 
@@ -56,8 +58,9 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
             var position = cursor.Position;
             do
             {
+                // Each step scans more keys, because a page needs many steps only if few keys match.
                 steps++;
-                var count = Math.Min(Math.Max(size - keys.Count, 64) * steps, MaxKeysPerStep);
+                var count = Math.Min(Math.Max(size - keys.Count, MinKeysPerStep) * steps, MaxKeysPerStep);
                 position = await server.ScanAsync(position, pattern, count, keys).ConfigureAwait(false);
             }
             while (position != ScanCursor.Start && !IsFull());
@@ -94,5 +97,7 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
 /// <summary>Represents one page of a key scan.</summary>
 /// <param name="Keys">The keys that were found.</param>
 /// <param name="Next">The cursor for the next page, or null if the scan is complete.</param>
-/// <param name="MayHideShards">Whether a single endpoint has all hash slots, in which case the scan can't detect the failover of a shard behind it.</param>
+/// <param name="MayHideShards">
+/// A value indicating whether a single endpoint has all hash slots, in which case the scan can't detect the failover of a shard behind it.
+/// </param>
 internal sealed record ScanPage(IReadOnlySet<string> Keys, ScanCursor? Next, bool MayHideShards);

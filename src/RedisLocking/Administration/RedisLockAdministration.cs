@@ -17,9 +17,11 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     : ILockAdministration
 {
     private const int MaxLocksPerCall = 64;
-    private const long TooLate = -2;
     private const string AllNames = "*";
     private const string AnyLease = "";
+
+    // The status that a force-release script returns if it ran after its deadline.
+    private const long TooLate = -2;
 
     private readonly KeyScan _scan = new(runner, operationDeadline);
     private readonly ReportStore _reports = new(runner, operationDeadline);
@@ -32,7 +34,9 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         {
             var (now, replies) = await InspectAsync([runner.Keys.ForLock(name)], ILockAdministration.MaxWaiters).ConfigureAwait(false);
             var info = Read(name, replies[0], now, out var failure);
-            return failure is null ? info : throw failure;
+            if (failure is not null)
+                throw failure;
+            return info;
         }
         catch (StoreFailure failure)
         {
@@ -121,13 +125,20 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         {
             var serverDeadline = serverNow + (long)operationDeadline.TotalMilliseconds;
             var reply = await store.ForceAsync(keys, ILockAdministration.MaxHolders, leaseId, serverDeadline, deadline).ConfigureAwait(false);
-            return (long)reply[0] == TooLate ? throw runner.CreateTimeoutFailure(mayHaveRun: false) : reply;
+            if ((long)reply[0] == TooLate)
+                throw runner.CreateTimeoutFailure(mayHaveRun: false);
+            return reply;
         }
         catch (StoreFailure failure) when (failure.MayHaveRun)
         {
             // Loop, because a timer can fire a few milliseconds early.
-            while (deadline - runner.Clock.Now is var left && left > TimeSpan.Zero)
-                await Task.Delay(left + TimeSpan.FromMilliseconds(1), runner.Clock.Provider).ConfigureAwait(false);
+            var remaining = deadline - runner.Clock.Now;
+            while (remaining > TimeSpan.Zero)
+            {
+                await Task.Delay(remaining + TimeSpan.FromMilliseconds(1), runner.Clock.Provider).ConfigureAwait(false);
+                remaining = deadline - runner.Clock.Now;
+            }
+
             throw;
         }
     }
@@ -147,14 +158,16 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
             var (found, next, _) = await _scan.GetPageAsync(pattern, from, size).ConfigureAwait(false);
 
             // Filter by prefix again, because Garnet matches patterns case-insensitively.
-            var keys = found.Select(parseKey).OfType<LockKeys>()
+            var keys = found
+                .Select(parseKey)
+                .OfType<LockKeys>()
                 .Where(candidate => candidate.Name.Value.StartsWith(prefix, StringComparison.Ordinal))
                 .ToArray();
             var locks = new List<LockInfo>(keys.Length);
 
             // In a Cluster, each lock is read separately, because a script can access only one hash slot.
-            var cluster = runner.Connection.Cluster.IsKnownToBeCluster;
-            foreach (var chunk in keys.Chunk(cluster ? 1 : MaxLocksPerCall))
+            var isCluster = runner.Connection.Cluster.IsKnownToBeCluster;
+            foreach (var chunk in keys.Chunk(isCluster ? 1 : MaxLocksPerCall))
             {
                 var (now, replies) = await InspectAsync(chunk, maxWaiters: 0).ConfigureAwait(false);
                 for (var index = 0; index < chunk.Length; index++)
@@ -164,7 +177,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
                 }
             }
 
-            return new LockPage(locks, cluster ? next?.ToString() : next?.ToLegacyString());
+            return new LockPage(locks, isCluster ? next?.ToString() : next?.ToLegacyString());
         }
         catch (StoreFailure failure)
         {
@@ -175,7 +188,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     private async Task<(long Now, RedisResult[] Locks)> InspectAsync(IReadOnlyList<LockKeys> locks, int maxWaiters)
     {
         await Task.WhenAll(locks.Select(keys => background.WaitAsync(keys.Name))).ConfigureAwait(false);
-        var reply = (RedisResult[])(await runner.RunAsync(
+        var result = await runner.RunAsync(
             AdministrationScripts.Inspect,
             cluster =>
             [
@@ -184,7 +197,8 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
                 .. locks.Where(_ => cluster).Select(keys => runner.GetCounterKey(keys.Name, cluster)),
             ],
             [ILockAdministration.MaxHolders, maxWaiters],
-            runner.Clock.Now + operationDeadline).ConfigureAwait(false))!;
+            runner.Clock.Now + operationDeadline).ConfigureAwait(false);
+        var reply = (RedisResult[])result!;
         return ((long)reply[0], reply[1..]);
     }
 
@@ -194,6 +208,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     /// </summary>
     private static LockInfo? Read(LockName name, RedisResult reply, long now, out StoreFailure? failure)
     {
+        // Administration/inspect.lua defines the format of the reply.
         var parts = (RedisResult[])reply!;
         var waiters = (long)parts[0];
         failure = waiters < 0 ? ServerErrors.FromScriptError((string)parts[1]!) : null;

@@ -34,8 +34,14 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
         if (LegacyCursors.TryGetValue(cursor, out var known))
             return known;
 
-        return TryParse(cursor.Split('~')) ?? TryParseLegacy(cursor) ?? throw new ArgumentException(
-            "This cursor does not come from a page of locks. Pass the Next of the previous page without changes.", nameof(cursor));
+        var parsed = TryParse(cursor.Split('~')) ?? TryParseLegacy(cursor);
+        if (parsed is null)
+        {
+            throw new ArgumentException(
+                "This cursor does not come from a page of locks. Pass the Next of the previous page without changes.", nameof(cursor));
+        }
+
+        return parsed;
     }
 
     /// <summary>Returns the cursor for scanning the specified server, or null if that server has none of the pending slots.</summary>
@@ -44,7 +50,11 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
         if (TryContinueOn(current) is { } continued)
             return this with { Server = continued };
         var slots = Pending.Intersect(current.Slots);
-        return slots.IsEmpty ? null : new ScanCursor(Pending, current with { Slots = slots }, Start, Server is null ? Restarts : Restarts + 1);
+        if (slots.IsEmpty)
+            return null;
+
+        var restarts = Server is null ? Restarts : Restarts + 1;
+        return new ScanCursor(Pending, current with { Slots = slots }, Start, restarts);
     }
 
     /// <summary>Returns the cursor after a scan has reached <paramref name="position"/>. The server's state must be read after the last step.</summary>

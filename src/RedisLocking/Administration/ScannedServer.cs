@@ -45,11 +45,15 @@ internal sealed partial class ScannedServer
     /// <param name="identifyByConnection">Identifies the server process if the server doesn't report its run ID.</param>
     public async Task<ServerState> ReadStateAsync(Func<ServerRun> identifyByConnection)
     {
-        var run = await ReadRunIdAsync().ConfigureAwait(false) is { } id ? new ServerRun(ServerRun.Server, id) : identifyByConnection();
+        var runId = await ReadRunIdAsync().ConfigureAwait(false);
+        var run = runId is null ? identifyByConnection() : new ServerRun(ServerRun.Server, runId);
         try
         {
             if (_node is not null)
-                return ServerState.FromClusterNodes(await DescribeAsync("CLUSTER", "NODES").ConfigureAwait(false), run);
+            {
+                var clusterNodes = await DescribeAsync("CLUSTER", "NODES").ConfigureAwait(false);
+                return ServerState.FromClusterNodes(clusterNodes, run);
+            }
         }
         catch (RedisServerException error) when (!ServerErrors.IsTransient(error) && !ServerErrors.IsMissingPermission(error) && !MayHaveOtherNodes(_node!))
         {
@@ -63,7 +67,8 @@ internal sealed partial class ScannedServer
     /// <summary>Runs one SCAN step, adds the keys that it finds, and returns the next position.</summary>
     public async Task<string> ScanAsync(string position, string pattern, int count, HashSet<string> keys)
     {
-        var reply = (RedisResult[])(await SendAsync("SCAN", [position, "MATCH", pattern, "COUNT", count]).ConfigureAwait(false))!;
+        var result = await SendAsync("SCAN", [position, "MATCH", pattern, "COUNT", count]).ConfigureAwait(false);
+        var reply = (RedisResult[])result!;
         keys.UnionWith((string[])reply[1]!);
         return (string)reply[0]!;
     }
@@ -88,19 +93,28 @@ internal sealed partial class ScannedServer
     {
         try
         {
-            return (string)(await SendAsync(command, [part]).ConfigureAwait(false))!;
+            var reply = await SendAsync(command, [part]).ConfigureAwait(false);
+            return (string)reply!;
         }
         catch (RedisCommandException error) when (!ServerErrors.IsTransient(error))
         {
-            return (string)(await SendAsync("EVAL", ScriptRunner.GetEvalArguments(AdministrationScripts.Describe, [], [command, part])).ConfigureAwait(false))!;
+            // The client doesn't allow the command, so run it in a script.
+            var arguments = ScriptRunner.GetEvalArguments(AdministrationScripts.Describe, [], [command, part]);
+            var reply = await SendAsync("EVAL", arguments).ConfigureAwait(false);
+            return (string)reply!;
         }
     }
 
     private Task<RedisResult> SendAsync(string command, ICollection<object> arguments)
     {
-        var call = _node is null
-            ? _database.ExecuteAsync(command, arguments, ScriptRunner.OnPrimary)
-            : ExecuteInDatabase?.Invoke(_node, _database.Database, command, arguments, CommandFlags.None) ?? _node.ExecuteAsync(command, arguments);
+        Task<RedisResult> call;
+        if (_node is null)
+            call = _database.ExecuteAsync(command, arguments, ScriptRunner.OnPrimary);
+        else if (ExecuteInDatabase is not null)
+            call = ExecuteInDatabase(_node, _database.Database, command, arguments, CommandFlags.None);
+        else
+            call = _node.ExecuteAsync(command, arguments);
+
         return _runner.WaitForReplyAsync(call, _deadline);
     }
 

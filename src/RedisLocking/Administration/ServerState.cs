@@ -20,26 +20,36 @@ internal sealed record ServerState(string Node, SlotSet Slots, ServerRun Run)
     public static ServerState FromClusterNodes(string clusterNodes, ServerRun run)
     {
         var lines = clusterNodes.Split('\n', StringSplitOptions.TrimEntries);
-        var nodes = lines.Select(line => line.Split(' ')).Where(node => node.Length >= FirstSlot).ToList();
+        var nodes = lines
+            .Select(line => line.Split(' '))
+            .Where(node => node.Length >= FirstSlot)
+            .ToList();
 
         // A proxy might not mark any line as "myself", or it might have one line for each shard behind its address.
-        var self = nodes.Find(node => node[Flags].Contains("myself", StringComparison.Ordinal))
-            ?? (nodes.FindAll(node => node.Length > FirstSlot) is [var only] ? only : null);
+        var self = nodes.Find(node => node[Flags].Contains("myself", StringComparison.Ordinal)) ?? FindOnlyNodeWithSlots(nodes);
         if (self is null)
             return new ServerState(OnlyNode, SlotSet.None, run);
 
         var shards = nodes.Where(node => node == self || (node[Address] == self[Address] && node[Flags] == "master"));
-        var slots = shards.SelectMany(node => node[FirstSlot..]).ToLookup(range => range.StartsWith('['));
+        var slotFields = shards.SelectMany(node => node[FirstSlot..]).ToList();
 
         // [7->-id] is a slot that is migrating from this node. [7-<-id] is a slot that is being imported, and isn't in the node's ranges yet.
-        var migrating = SlotSet.Create(slots[true].Select(mark => ParseSlot(mark[1..].Split('-')[0])));
-        return new ServerState(self[0], SlotSet.Create(slots[false].SelectMany(ParseRange)).Except(migrating), run);
+        var migrationMarks = slotFields.Where(text => text.StartsWith('['));
+        var migrating = SlotSet.Create(migrationMarks.Select(mark => ParseSlot(mark[1..].Split('-')[0])));
+
+        var ranges = slotFields.Where(text => !text.StartsWith('['));
+        var owned = SlotSet.Create(ranges.SelectMany(ParseRange));
+        return new ServerState(self[0], owned.Except(migrating), run);
     }
+
+    private static string[]? FindOnlyNodeWithSlots(List<string[]> nodes) => nodes.FindAll(node => node.Length > FirstSlot) is [var only] ? only : null;
 
     private static IEnumerable<int> ParseRange(string range)
     {
         var ends = range.Split('-');
-        return Enumerable.Range(ParseSlot(ends[0]), ParseSlot(ends[^1]) - ParseSlot(ends[0]) + 1);
+        var first = ParseSlot(ends[0]);
+        var last = ParseSlot(ends[^1]);
+        return Enumerable.Range(first, last - first + 1);
     }
 
     private static int ParseSlot(string digits) => int.Parse(digits, CultureInfo.InvariantCulture);
@@ -56,6 +66,6 @@ internal readonly record struct ServerRun(string Source, string Id)
 
     public static ServerRun Unknown { get; } = new("", "");
 
-    /// <summary>Returns whether both values might identify the same process. IDs from different sources can't be compared.</summary>
+    /// <summary>Determines whether both values might identify the same process. IDs from different sources can't be compared.</summary>
     public bool MayBeSameAs(ServerRun other) => Source != other.Source || Id == other.Id;
 }

@@ -2,14 +2,16 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Configuration;
 
-/// <summary>The settings of library-managed clients that can change while the process runs. They're read again for each new client.</summary>
+/// <summary>
+/// Represents the settings of library-managed clients that can change while the process runs. They're read again for each new client.
+/// </summary>
 /// <param name="PasswordFile">The file with the password, if there is one.</param>
 /// <param name="ConfigureClient">The application's callback, if there is one.</param>
-/// <param name="FindReloadedLogin">Gets the reloaded login for a connection string, if the configuration is monitored.</param>
+/// <param name="FindReloadedLogin">A delegate that returns the reloaded login for a connection string, if the configuration is monitored.</param>
 internal readonly record struct ClientCredentials(
     string? PasswordFile, Func<ConfigurationOptions, CancellationToken, Task>? ConfigureClient, Func<string, RedisLogin?>? FindReloadedLogin = null)
 {
-    /// <summary>Gets whether a new client might get different credentials than the previous one.</summary>
+    /// <summary>Gets a value indicating whether a new client might get different credentials than the previous one.</summary>
     public bool CanChange => !AreFromConnectionString || GetReloadedLogin() is not null;
 
     public bool AreFromConnectionString => PasswordFile is null && ConfigureClient is null;
@@ -27,6 +29,6 @@ internal readonly record struct ClientCredentials(
     /// <summary>Selects the connection string whose reloaded login applies. Each server in a quorum has its own.</summary>
     public ClientCredentials For(string connectionString) => this with { OriginalConnectionString = connectionString };
 
-    /// <summary>Gets the login that replaces the one in the connection string, or null if a reload has never changed it.</summary>
+    /// <summary>Returns the login that replaces the one in the connection string, or null if a reload has never changed it.</summary>
     public RedisLogin? GetReloadedLogin() => OriginalConnectionString is null ? null : FindReloadedLogin?.Invoke(OriginalConnectionString);
 }

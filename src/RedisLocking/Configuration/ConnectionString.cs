@@ -39,7 +39,7 @@ internal static partial class ConnectionString
         catch (FormatException) when (unquoted != text.Trim() && ParseOrNull(text) is { EndPoints.Count: > 0 })
         {
             // The client accepts the quoted string as a host name. For compatibility, the application starts, and each call fails.
-            return new(new ConfigurationOptions(), IsMalformed: true);
+            return new ParsedConnectionString(new ConfigurationOptions(), IsMalformed: true);
         }
     }
 
@@ -59,14 +59,15 @@ internal static partial class ConnectionString
 
         // In 'redis://host,password=a@b', the end of the password is parsed as the host.
         if (uri.UserInfo.Contains($",{PasswordOption}", StringComparison.OrdinalIgnoreCase))
-            return new(new ConfigurationOptions(), IsMalformed: true);
+            return new ParsedConnectionString(new ConfigurationOptions(), IsMalformed: true);
 
         var options = new ConfigurationOptions { Ssl = uri.Scheme == "rediss", DefaultDatabase = ParseDatabase(uri) };
         options.EndPoints.Add(uri.DnsSafeHost, uri.IsDefaultPort ? DefaultPort : uri.Port);
 
         // A password without a user name belongs to the user 'default'. Older servers without users accept it too.
         var credentials = uri.UserInfo.Split(':', 2);
-        if (Uri.UnescapeDataString(credentials[0]) is { Length: > 0 } user && user != "default")
+        var user = Uri.UnescapeDataString(credentials[0]);
+        if (user is not ("" or "default"))
             options.User = user;
         if (credentials is [_, var password])
             options.Password = Uri.UnescapeDataString(password);
@@ -104,7 +105,10 @@ internal static partial class ConnectionString
         // The parts up to the next option are either servers or the rest of the password.
         while (end < parts.Length && !parts[end].Contains('='))
             end++;
-        var followingParts = parts[(passwordAt + 1)..end].Select(part => part.Trim()).Where(part => part.Length > 0).ToList();
+        var followingParts = parts[(passwordAt + 1)..end]
+            .Select(part => part.Trim())
+            .Where(part => part.Length > 0)
+            .ToList();
         if (followingParts.TrueForAll(IsServer))
             return ParseWithClient(text);
         if (followingParts.TrueForAll(static part => HostNamePattern().IsMatch(part) || IsServer(part)))

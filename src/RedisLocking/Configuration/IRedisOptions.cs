@@ -1,6 +1,6 @@
 namespace RedisLocking.Configuration;
 
-/// <summary>The members that the options of the lock provider and the versioned store have in common.</summary>
+/// <summary>Defines the members that the options of the lock provider and the versioned store have in common.</summary>
 internal interface IRedisOptions
 {
     string? ConnectionString { get; set; }
@@ -13,6 +13,9 @@ internal interface IRedisOptions
     /// <summary>Gets the problems that were found while the options were read from the configuration.</summary>
     IReadOnlyList<string> SettingWarnings { get; }
 
-    /// <summary>Gets or sets <see cref="ReloadedLogins.Find"/>. Null if the options aren't registered for dependency injection.</summary>
+    /// <summary>
+    /// Gets or sets the delegate that finds the reloaded login for a connection string (see <see cref="ReloadedLogins.Find"/>). The value is
+    /// null if the options aren't registered for dependency injection.
+    /// </summary>
     Func<string, RedisLogin?>? FindReloadedLogin { get; set; }
 }

@@ -77,7 +77,14 @@ internal static class MalformedServers
         return !isPasswordOption && IndexOfPassword(option) > 0;
     }
 
-    private static string? RemovePassword(string? value) => value is not null && IndexOfPassword(value) is var index and >= 0 ? value[..index] : value;
+    private static string? RemovePassword(string? value)
+    {
+        if (value is null)
+            return null;
+
+        var index = IndexOfPassword(value);
+        return index >= 0 ? value[..index] : value;
+    }
 
     private static int IndexOfPassword(string text) => text.IndexOf($"{PasswordKeyword}=", StringComparison.OrdinalIgnoreCase);
 }

@@ -15,13 +15,13 @@ internal static class MisplacedSettings
     // "RedisLock" is omitted, because applications often use that name for the settings of another library.
     private static readonly string[] SimilarSectionNames = ["RedisLocks", nameof(RedisLockOptions), $"{Section}Options"];
 
-    /// <summary>Gets a warning for each misplaced setting whose value isn't in effect. The application might have bound such a section itself.</summary>
+    /// <summary>Returns a warning for each misplaced setting whose value isn't in effect. The application might have bound such a section itself.</summary>
     public static IEnumerable<string> GetWarnings(IConfiguration configuration, RedisLockOptions options) =>
         from entry in configuration.GetChildren()
         from candidate in GetCandidates(entry)
         from definition in RedisLockSection.Definitions
         where definition.Name.Equals(candidate.OptionName, StringComparison.OrdinalIgnoreCase)
-        where candidate.Setting.Value is { Length: > 0 } value && !IsInEffect(value, typeof(RedisLockOptions).GetProperty(definition.Name)!.GetValue(options))
+        where candidate.Setting.Value is { Length: > 0 } value && !IsInEffect(value, GetOptionValue(options, definition.Name))
         select $"{candidate.Setting.Path} is ignored, because AddRedisLocks reads the {Section} section. "
             + $"Rename it to {Section}:{definition.Name}, or to {Section}__{definition.Name} if it is an environment variable.";
 
@@ -40,6 +40,8 @@ internal static class MisplacedSettings
     }
 
     private static string RemoveSeparators(string key) => string.Concat(key.Where(char.IsLetterOrDigit));
+
+    private static object? GetOptionValue(RedisLockOptions options, string name) => typeof(RedisLockOptions).GetProperty(name)!.GetValue(options);
 
     private static bool IsInEffect(string value, object? effectiveValue) => effectiveValue is TimeSpan duration
         ? DurationSetting.Parse(value).Value == duration

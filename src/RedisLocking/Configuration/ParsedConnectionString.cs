@@ -2,9 +2,9 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Configuration;
 
-/// <summary>The result of <see cref="ConnectionString.Parse"/>.</summary>
+/// <summary>Represents the result of <see cref="ConnectionString.Parse"/>.</summary>
 /// <param name="Options">The options for the client. If the connection string is malformed, they might have no server.</param>
-/// <param name="IsMalformed">Whether a part of the connection string was ignored because it might contain a password.</param>
+/// <param name="IsMalformed">A value indicating whether a part of the connection string was ignored because it might contain a password.</param>
 internal readonly record struct ParsedConnectionString(ConfigurationOptions Options, bool IsMalformed)
 {
     /// <summary>The warning for <see cref="IsMalformed"/>, which follows the name of the setting.</summary>

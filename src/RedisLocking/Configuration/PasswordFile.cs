@@ -47,7 +47,8 @@ internal static class PasswordFile
             // The sharing flags let other processes write or replace the open file on Windows. The reader detects a byte order mark.
             using var reader = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
             var text = new char[MaxLength + 1];
-            return new string(text, 0, reader.ReadBlock(text));
+            var length = reader.ReadBlock(text);
+            return new string(text, 0, length);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {

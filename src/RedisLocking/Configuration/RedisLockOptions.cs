@@ -59,8 +59,9 @@ public sealed class RedisLockOptions : IRedisOptions
     public TimeSpan? MaxHold { get; set; }
 
     /// <summary>
-    /// Gets or sets whether disposing a lease sends the release without waiting for the reply, which saves a round trip. Another process might
-    /// then find the lock held for a moment longer. Callers of this provider never do, and disposing the provider waits for pending releases.
+    /// Gets or sets a value indicating whether disposing a lease sends the release without waiting for the reply, which saves a round trip.
+    /// Another process might then find the lock held for a moment longer. Callers of this provider never do, and disposing the provider waits
+    /// for pending releases.
     /// </summary>
     /// <value>The default is false. Ignored for locks that specify <see cref="LeaseOptions.ReleaseInBackground"/>.</value>
     /// <remarks>If only the reply reveals a loss, such as a deleted key, a warning is logged and <c>RunAsync</c> doesn't throw.</remarks>
@@ -114,9 +115,10 @@ public sealed class RedisLockOptions : IRedisOptions
     public DeadlockOptions Deadlocks { get; set; } = new();
 
     /// <summary>
-    /// Gets or sets whether additional diagnostics are enabled. <see cref="LockHeldByFlowException"/> then reports where the lock was acquired
-    /// and where it was requested again. If two async flows acquire the same two locks in opposite orders, a warning is logged once, because
-    /// they could deadlock. When enabled, this option reads the call stack for every acquisition. When disabled, it has no cost.
+    /// Gets or sets a value indicating whether additional diagnostics are enabled. <see cref="LockHeldByFlowException"/> then reports where the
+    /// lock was acquired and where it was requested again. If two async flows acquire the same two locks in opposite orders, a warning is
+    /// logged once, because they could deadlock. When enabled, this option reads the call stack for every acquisition. When disabled, it has
+    /// no cost.
     /// </summary>
     /// <value>
     /// The default is null, which enables the diagnostics if the provider is registered with a host whose environment is Development.
@@ -156,7 +158,9 @@ public sealed class RedisLockOptions : IRedisOptions
     /// <summary>Gets or sets the timeout for replica acknowledgments. Tests set it so that they don't depend on the speed of the machine.</summary>
     internal TimeSpan ReplicaTimeout { get; set; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Gets or sets whether the application set <see cref="LocalPassBudget"/>, and so might rely on it as the length of a turn.</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether the application set <see cref="LocalPassBudget"/>, and so might rely on it as the length of a turn.
+    /// </summary>
     internal bool IsLocalPassBudgetSet { get; set; }
 
     /// <summary>Gets or sets the turn length that applies if neither <see cref="MaxTurn"/> nor <see cref="LocalPassBudget"/> is set.</summary>
@@ -168,7 +172,9 @@ public sealed class RedisLockOptions : IRedisOptions
         {
             if (LocalPassBudget == TimeSpan.Zero)
                 return TimeSpan.Zero;
-            return MaxTurn ?? (IsLocalPassBudgetSet ? TimeSpan.Zero : DefaultMaxTurn);
+            if (MaxTurn is { } maxTurn)
+                return maxTurn;
+            return IsLocalPassBudgetSet ? TimeSpan.Zero : DefaultMaxTurn;
         }
     }
 

@@ -39,7 +39,7 @@ internal static class RedisLockOptionsRules
             errors.Add($"{nameof(options.ReplicaAcks)} is {options.ReplicaAcks}; it must be between 0 and {MaxReplicas}.");
         if (options is { ReplicaAcks: not 0, Quorum.Count: > 0 })
             errors.Add($"{nameof(options.ReplicaAcks)} is set with {nameof(options.Quorum)}, whose servers have no replicas.");
-        if (options.Quorum is null or { Count: > 0 } and not { Count: 3 or 5 or 7 or 9 })
+        if (options.Quorum?.Count is not (0 or 3 or 5 or 7 or 9))
             errors.Add($"{nameof(options.Quorum)} has {options.Quorum?.Count ?? 0} servers; it must have 3, 5, 7 or 9, or none.");
         foreach (var server in options.Quorum ?? [])
         {

@@ -3,7 +3,9 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Configuration;
 
-/// <summary>The user name and password in a connection string. This isn't a record, because a record's <c>ToString</c> would reveal the password.</summary>
+/// <summary>
+/// Represents the user name and password in a connection string. This isn't a record, because a record's <c>ToString</c> would reveal the password.
+/// </summary>
 internal sealed class RedisLogin(ConfigurationOptions source)
 {
     private readonly string? _user = source.User;
@@ -23,7 +25,7 @@ internal sealed class ReloadedLogins
 {
     private readonly ConcurrentDictionary<string, RedisLogin> _logins = new(StringComparer.Ordinal);
 
-    /// <summary>Gets the current login for a connection string, or null if it has never changed.</summary>
+    /// <summary>Returns the current login for a connection string, or null if it has never changed.</summary>
     public RedisLogin? Find(string originalConnectionString) => _logins.GetValueOrDefault(originalConnectionString);
 
     /// <summary>Records the login of a reloaded connection string, and returns whether it differs from the previous login.</summary>

@@ -71,7 +71,8 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     {
         lock (_gate)
         {
-            _waits.Add(new LongWait(waiter, held, (provider, ++_lastWaitNumber)));
+            _lastWaitNumber++;
+            _waits.Add(new LongWait(waiter, held, (provider, _lastWaitNumber)));
             _hasNewWaits = true;
             if (_isRunning)
                 return;
@@ -85,7 +86,8 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     {
         lock (_gate)
         {
-            _watchUntil = time > _watchUntil ? time : _watchUntil;
+            if (time > _watchUntil)
+                _watchUntil = time;
             if (_isRunning)
                 return;
             _isRunning = true;
@@ -121,8 +123,9 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         var isDue = now >= _refreshAt || (_hasReport && Recent.IsInHandoff(now));
         lock (_gate)
         {
-            var ended = _waits.RemoveAll(static wait => wait.HasEnded);
-            waits = isDue || _hasNewWaits || ended > 0 ? [.. _waits] : null;
+            var removedCount = _waits.RemoveAll(static wait => wait.HasEnded);
+            var needsReport = isDue || _hasNewWaits || removedCount > 0;
+            waits = needsReport ? [.. _waits] : null;
             _hasNewWaits = false;
             _isRunning = !host.IsClosing && (_waits.Count > 0 || _hasReport || now < _watchUntil);
             return _isRunning;
@@ -144,7 +147,8 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         }
         catch (StoreFailure failure)
         {
-            Array.ForEach(waits, wait => wait.ClearVictim());
+            foreach (var wait in waits)
+                wait.ClearVictim();
             _hasReport = false; // The report expires by its TTL.
             _clock = null;
             _fallback = ((_fallback.Index + 1) % stores.Count, host.Clock.Now + FallbackTime);
@@ -160,7 +164,12 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         Dictionary<WaitRecord, LongWait> localWaits = [];
         if (_hasReport || Array.Exists(waits, wait => wait.HasLeases))
         {
-            _clock ??= (await store.ReadAsync().ConfigureAwait(false)).Clock;
+            if (_clock is null)
+            {
+                var firstReply = await store.ReadAsync().ConfigureAwait(false);
+                _clock = firstReply.Clock;
+            }
+
             localWaits = Describe(waits, _clock.Value);
         }
 
@@ -168,14 +177,18 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
             return;
 
         _watchAt = host.Clock.Now + WatchInterval;
-        var reply = await store.ExchangeAsync(provider, [.. localWaits.Keys], (2 * _interval) + Grace).ConfigureAwait(false);
+        var reportTtl = (2 * _interval) + Grace;
+        var reply = await store.ExchangeAsync(provider, [.. localWaits.Keys], reportTtl).ConfigureAwait(false);
         _hasReport = localWaits.Count > 0;
         _clock = reply.Clock;
         _interval = MinInterval + TimeSpan.FromSeconds(reply.Traffic / MaxBytesPerSecond);
+
         var now = reply.Clock.ServerTime;
         WaitRecord[] records = [.. localWaits.Keys, .. reply.Waits];
         var allCycles = WaitGraph.FindCycles(records, now);
         Recent.Add(records, allCycles, now, reply.Clock.Sent);
+
+        // Each provider aborts only its own waits.
         var cycles = allCycles.FindAll(cycle => localWaits.ContainsKey(cycle.Victim));
         foreach (var wait in waits.Except(cycles.Select(cycle => localWaits[cycle.Victim])))
             wait.ClearVictim();
@@ -206,7 +219,8 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         var leaseCount = 0;
         for (var index = 0; index < waits.Length && leaseCount < MaxHoldsPerReport; index++)
         {
-            if (waits[index].Describe(clock, now) is not { } record)
+            var record = waits[index].Describe(clock, now);
+            if (record is null)
                 continue;
             localWaits.Add(record, waits[index]);
             leaseCount += record.Holds.Count;

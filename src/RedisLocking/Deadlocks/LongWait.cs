@@ -18,8 +18,8 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
     public bool HasEnded => waiter.IsCompleted;
 
     /// <summary>
-    /// Gets whether the waiter holds any leases. It's false if the async flow has only leases from other providers, or if it's
-    /// waiting for the first of multiple locks.
+    /// Gets a value indicating whether the waiter holds any leases. It's false if the async flow has only leases from other providers, or if
+    /// it's waiting for the first of multiple locks.
     /// </summary>
     public bool HasLeases => held.Length > 0 || waiter.Queue.Describe(waiter) is { Acquired.Length: > 0 };
 
@@ -43,7 +43,10 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
         }
 
         var heldLocks = WaitRecord.StillHeld([.. held, .. blocked.Acquired], queue.Name, blocked.ReaderId);
-        return heldLocks.Length == 0 ? null : new WaitRecord
+        if (heldLocks.Length == 0)
+            return null;
+
+        return new WaitRecord
         {
             Id = id,
             Name = queue.Name,

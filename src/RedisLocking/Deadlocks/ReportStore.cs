@@ -20,12 +20,18 @@ internal sealed class ReportStore(ScriptRunner runner, TimeSpan operationDeadlin
     {
         var report = waits.Count == 0 ? "" : WaitReport.Write(waits);
         var sent = runner.Clock.Now;
-        var reply = (RedisValue[])(await runner.RunAsync(
-            Script, _ => [runner.Keys.Waits], [provider, report, LeaseClock.Milliseconds(ttl)], sent + operationDeadline).ConfigureAwait(false))!;
-        var clock = new ClockReading(TimeSpan.FromSeconds((long)reply[0], microseconds: (long)reply[1]), sent, runner.Clock.Now);
-        var others = reply[2..];
-        var bytes = report.Length + others.Sum(member => member.Length());
-        return new Reply(clock, [.. others.SelectMany(member => WaitReport.Read(member!))], bytes * (others.Length + 1));
+        RedisValue[] arguments = [provider, report, LeaseClock.Milliseconds(ttl)];
+        var result = await runner.RunAsync(Script, _ => [runner.Keys.Waits], arguments, sent + operationDeadline).ConfigureAwait(false);
+
+        // The reply contains the Redis time in seconds and microseconds, followed by the reports of the other providers.
+        var reply = (RedisValue[])result!;
+        var serverTime = TimeSpan.FromSeconds((long)reply[0], microseconds: (long)reply[1]);
+        var clock = new ClockReading(serverTime, sent, runner.Clock.Now);
+        var otherReports = reply[2..];
+
+        var bytesPerCall = report.Length + otherReports.Sum(member => member.Length());
+        var providerCount = otherReports.Length + 1;
+        return new Reply(clock, [.. otherReports.SelectMany(member => WaitReport.Read(member!))], bytesPerCall * providerCount);
     }
 
     /// <summary>Represents the reply of <c>report.lua</c>.</summary>

@@ -114,10 +114,12 @@ public static class RedisLockingServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         var name = key is null ? Options.Options.DefaultName : OptionsName.FromKey(key);
-        configure(services.AddOptions<RedisLockOptions>(name)
+        var optionsBuilder = services.AddOptions<RedisLockOptions>(name)
             .PostConfigure<IServiceProvider>(static (options, services) => options.DevelopmentHelp ??= DevelopmentHost.IsDevelopment(services))
             .AddSettingsMonitor()
-            .ValidateOnStart());
+            .ValidateOnStart();
+        configure(optionsBuilder);
+
         services.AddSingleton<IValidateOptions<RedisLockOptions>>(new RedisLockOptionsValidator(name));
         AttributeGuards.Add(services);
         StartupConnector.Add<ILockProvider>(services, key);
@@ -158,6 +160,7 @@ public static class RedisLockingServiceCollectionExtensions
     private static string GetWrapperAdvice(ILockProvider locks) =>
         locks is IServiceProvider ? "" : $" If it wraps another provider, implement {nameof(IServiceProvider)} and forward the call to that provider.";
 
+    // Determines whether creating the provider might run the application's code to get a connection, which can block or throw.
     private static bool MayBlockOrFail(IServiceProvider services, string name, bool hasFactory, string? connectionName)
     {
         var options = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get(name);

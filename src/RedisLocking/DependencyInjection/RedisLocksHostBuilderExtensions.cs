@@ -11,6 +11,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Provides the recommended extension methods for setting up locks in Redis.</summary>
 public static class RedisLocksHostBuilderExtensions
 {
+    private static readonly TimeSpan DefaultMaxTurn = TimeSpan.FromMilliseconds(25);
+
     /// <summary>
     /// Registers <see cref="ILockProvider"/>, and enables <c>[Locked]</c> and <c>[Idempotent]</c> on endpoints and MediatR requests if
     /// their packages are installed. Requests with a missing or invalid value are left to the application's validation. If an attribute
@@ -68,25 +70,38 @@ public static class RedisLocksHostBuilderExtensions
         AttributeGuards.AddAdapters(services);
     }
 
-    private static void Configure(OptionsBuilder<RedisLockOptions> builder, string? connectionName, Action<RedisLockOptions>? configure) => builder
-        .Configure<IConfiguration>((options, configuration) =>
+    private static void Configure(OptionsBuilder<RedisLockOptions> builder, string? connectionName, Action<RedisLockOptions>? configure)
+    {
+        builder.Configure<IConfiguration>((options, configuration) =>
         {
-            // The binder calls every property setter, even if the section lacks the key, so restore the flag afterward.
-            var section = configuration.GetSection(RedisLockSection.DefaultName);
-            var isBudgetSet = options.IsLocalPassBudgetSet || section[nameof(options.LocalPassBudget)] is not null;
-            RedisLockSection.Bind(section, options);
-            options.IsLocalPassBudgetSet = isBudgetSet;
-            options.DefaultMaxTurn = TimeSpan.FromMilliseconds(25);
+            BindSection(options, configuration);
+            options.DefaultMaxTurn = DefaultMaxTurn;
             configure?.Invoke(options);
-        })
-        .PostConfigure<IConfiguration>((options, configuration) =>
+        });
+        builder.PostConfigure<IConfiguration>((options, configuration) =>
         {
-            if (options is { ConnectionString: null, Quorum.Count: 0 } && connectionName is not null
-                && configuration.GetConnectionString(connectionName) is { } connectionString && !string.IsNullOrWhiteSpace(connectionString))
-            {
-                options.ConnectionString = connectionString;
-            }
-
+            ApplyNamedConnectionString(options, configuration, connectionName);
             options.SettingWarnings = [.. options.SettingWarnings, .. MisplacedSettings.GetWarnings(configuration, options)];
         });
+    }
+
+    private static void BindSection(RedisLockOptions options, IConfiguration configuration)
+    {
+        // The binder calls every property setter, even if the section lacks the key, so restore the flag afterward.
+        var section = configuration.GetSection(RedisLockSection.DefaultName);
+        var isBudgetSet = options.IsLocalPassBudgetSet || section[nameof(options.LocalPassBudget)] is not null;
+        RedisLockSection.Bind(section, options);
+        options.IsLocalPassBudgetSet = isBudgetSet;
+    }
+
+    private static void ApplyNamedConnectionString(RedisLockOptions options, IConfiguration configuration, string? connectionName)
+    {
+        var needsConnectionString = options is { ConnectionString: null, Quorum.Count: 0 };
+        if (!needsConnectionString || connectionName is null)
+            return;
+
+        var connectionString = configuration.GetConnectionString(connectionName);
+        if (!string.IsNullOrWhiteSpace(connectionString))
+            options.ConnectionString = connectionString;
+    }
 }

@@ -39,7 +39,9 @@ internal sealed class SettingsMonitor<[DynamicallyAccessedMembers(DynamicallyAcc
     /// <summary>Compares the options with the reloaded ones whenever the configuration changes.</summary>
     /// <param name="name">The name of the options.</param>
     /// <param name="options">The options that are in use.</param>
-    /// <param name="usesDefaultConnectionString">Whether the connection string is from <c>ConnectionStrings:Redis</c> rather than the options.</param>
+    /// <param name="usesDefaultConnectionString">
+    /// <see langword="true"/> if the connection string is from <c>ConnectionStrings:Redis</c> rather than from the options.
+    /// </param>
     public void MonitorReloads(string name, TOptions options, bool usesDefaultConnectionString = false)
     {
         if (options.ConnectionStrings.Count == 0)
@@ -64,7 +66,7 @@ internal sealed class SettingsMonitor<[DynamicallyAccessedMembers(DynamicallyAcc
         }
     }
 
-    /// <summary>Gets the logins that all instances of the named options share.</summary>
+    /// <summary>Returns the logins that all instances of the named options share.</summary>
     public ReloadedLogins GetLogins(string name) => _loginsByName.GetOrAdd(name, static _ => new ReloadedLogins());
 
     public void Dispose()

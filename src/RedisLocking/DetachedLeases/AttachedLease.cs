@@ -16,8 +16,10 @@ internal sealed class AttachedLease(RedisDetachedLease detached, LockEntry entry
         DetachedTtl.ThrowIfDifferent(ttl, Entry.Ttl);
 
         // Renew first, so that the handle gets the full TTL.
-        if (await detached.RenewAsync().ConfigureAwait(false))
-            return new Detachment(detached.Grant, detached);
-        throw LossCause.Rejected.ToException(Name);
+        var isRenewed = await detached.RenewAsync().ConfigureAwait(false);
+        if (!isRenewed)
+            throw LossCause.Rejected.ToException(Name);
+
+        return new Detachment(detached.Grant, detached);
     }
 }

@@ -14,7 +14,7 @@ internal sealed class DetachedCall(LockKeys keys, string id, BatchedTerms terms,
 
     public override BatchedTerms Terms => terms;
 
-    /// <summary>Gets whether Redis still had the lease.</summary>
+    /// <summary>Gets a task whose result indicates whether Redis still had the lease.</summary>
     public Task<bool> Result => _result.Task;
 
     /// <summary>Gets the time at which the call was sent. Redis started the TTL at that time or later.</summary>

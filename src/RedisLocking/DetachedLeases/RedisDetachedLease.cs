@@ -28,7 +28,7 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
     /// <summary>Gets the logical database of the lock.</summary>
     public int? Database => services.Host.Connection?.Database;
 
-    /// <summary>Gets when the MinHold elapses, or null if a release frees the lock immediately.</summary>
+    /// <summary>Gets the end of the minimum hold time, or null if a release makes the lock available immediately.</summary>
     public MinHoldEnd? MinHoldEnd => grant.MinHold is { } time ? new MinHoldEnd(time, grant.Token.Value) : null;
 
     private LockMetrics Metrics => services.Host.Metrics;
@@ -50,7 +50,8 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
     public async ValueTask<bool> RenewAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return await SendRenewalAsync().ConfigureAwait(false) is not null;
+        var renewedAt = await SendRenewalAsync().ConfigureAwait(false);
+        return renewedAt is not null;
     }
 
     public async ValueTask<bool> ReleaseAsync(CancellationToken cancellationToken = default)
@@ -65,10 +66,8 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
         catch (StoreFailure failure)
         {
             Metrics.RecordRelease(kind.Name, LockResults.Unavailable);
-            if (failure.MayHaveRun && MinHoldEnd is { } end)
-                services.MinHolds.Sweep(kind.Store, keys, LeaseId, end);
-            else if (failure.MayHaveRun)
-                services.Sweep(kind.Store, keys, LeaseId);
+            if (failure.MayHaveRun)
+                SweepAfterFailedRelease();
             throw CreateUnavailableException("released", failure);
         }
     }
@@ -76,19 +75,32 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
     public async ValueTask<ILockLease> HoldAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (await SendRenewalAsync().ConfigureAwait(false) is { } sent)
-            return table.Adopt(new AttachedKind(kind, this, services), keys, grant.Terms, LeaseId, LeaseClock.Deadline(sent, grant.Ttl), grant.Token);
-        throw new LockLostException(
-            Name,
-            $"The detached lease on lock '{Name}' is no longer valid. It expired, was released, or was revoked by an administrator. "
-            + "Another caller might hold the lock.");
+        var renewedAt = await SendRenewalAsync().ConfigureAwait(false);
+        if (renewedAt is null)
+        {
+            throw new LockLostException(
+                Name,
+                $"The detached lease on lock '{Name}' is no longer valid. It expired, was released, or was revoked by an administrator. "
+                + "Another caller might hold the lock.");
+        }
+
+        var deadline = LeaseClock.Deadline(renewedAt.Value, grant.Ttl);
+        return table.Adopt(new AttachedKind(kind, this, services), keys, grant.Terms, LeaseId, deadline, grant.Token);
+    }
+
+    private void SweepAfterFailedRelease()
+    {
+        if (MinHoldEnd is { } end)
+            services.MinHolds.Sweep(kind.Store, keys, LeaseId, end);
+        else
+            services.Sweep(kind.Store, keys, LeaseId);
     }
 
     private Task<bool> SendReleaseAsync()
     {
         if (MinHoldEnd is { } end)
             return kind.Store.ReleaseWithMinHoldAsync(keys, LeaseId, end);
-        var call = new DetachedCall(keys, LeaseId, default, services.Host.Clock);
+        var call = new DetachedCall(keys, LeaseId, terms: default, services.Host.Clock);
         kind.Store.Releases.Send(call);
         return call.Result;
     }

@@ -119,7 +119,8 @@ internal sealed class LockMetrics : IDisposable
         _writer.Add(_swept, 0, tags: default);
         foreach (var kind in LockKinds.All)
         {
-            foreach (var counter in (ReadOnlySpan<Instrument<long>>)[_held, _expiredHandoffs, _deadlocks, _victims])
+            ReadOnlySpan<Instrument<long>> countersByKind = [_held, _expiredHandoffs, _deadlocks, _victims];
+            foreach (var counter in countersByKind)
                 Add(counter, 0, kind);
             AddZeros(_acquisitions, kind, LockTags.Result, LockResults.AcquireResults);
             AddZeros(_releases, kind, LockTags.Result, LockResults.ReleaseResults);

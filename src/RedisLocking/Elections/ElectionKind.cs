@@ -31,7 +31,8 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl)
     {
         RedisValue[] arguments = [leaseId, LeaseClock.Milliseconds(ttl)];
-        return (long)await Scripts.RunAsync(ElectionScripts.Pin, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false) == 1;
+        var reply = await Scripts.RunAsync(ElectionScripts.Pin, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
+        return (long)reply == 1;
     }
 
     /// <summary>Proclaims a value. Returns false if Redis no longer has the lock entry.</summary>
@@ -44,7 +45,8 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     public async Task<bool> ProclaimAsync(LockKeys keys, string leaseId, FencingToken token, TimeSpan ttl, long revision, string value)
     {
         RedisValue[] arguments = [leaseId, token.Value, revision, value, LeaseClock.Milliseconds(ttl)];
-        return (long)await Scripts.RunAsync(ElectionScripts.Proclaim, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false) == 1;
+        var reply = await Scripts.RunAsync(ElectionScripts.Proclaim, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
+        return (long)reply == 1;
     }
 
     /// <summary>
@@ -54,14 +56,16 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     public async Task<long> ReserveRevisionAsync(LockKeys keys, string leaseId, TimeSpan ttl)
     {
         RedisValue[] arguments = [leaseId, LeaseClock.Milliseconds(ttl)];
-        return (long)await Scripts.RunAsync(ElectionScripts.ReserveRevision, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
+        var reply = await Scripts.RunAsync(ElectionScripts.ReserveRevision, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
+        return (long)reply;
     }
 
     /// <summary>Returns the current leader, or null if there's none.</summary>
     /// <exception cref="StoreFailure">Redis didn't respond, or the name is in use for a different lock type.</exception>
     public async Task<Proclamation?> ReadLeaderAsync(LockKeys keys)
     {
-        var reply = (RedisResult[])(await Scripts.RunAsync(ElectionScripts.ReadLeader, _ => [keys.LockBytes, keys.Leader], []).ConfigureAwait(false))!;
+        var result = await Scripts.RunAsync(ElectionScripts.ReadLeader, _ => [keys.LockBytes, keys.Leader], []).ConfigureAwait(false);
+        var reply = (RedisResult[])result!;
         if (reply is not [var token, var since, var revision, var value])
             return null;
 

@@ -24,7 +24,12 @@ internal sealed class ElectionObservers
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(ILockProvider));
             var isFirst = !_readers.TryGetValue(lockKey, out var reader);
-            reader ??= _readers[lockKey] = new LeaderReader(kind, keys, connection);
+            if (reader is null)
+            {
+                reader = new LeaderReader(kind, keys, connection);
+                _readers[lockKey] = reader;
+            }
+
             reader.Add(observer);
 
             // The reader can outlive the first observer, so it must not capture that caller's span, log scope and leases.
@@ -56,13 +61,19 @@ internal sealed class ElectionObservers
     private async Task RunAsync(string lockKey, LeaderReader reader)
     {
         do
+        {
             await reader.RunAsync().ConfigureAwait(false);
+        }
         while (!TryRemove(lockKey, reader));
     }
 
     private bool TryRemove(string lockKey, LeaderReader reader)
     {
         lock (_gate)
-            return !reader.HasObservers && _readers.Remove(lockKey);
+        {
+            if (reader.HasObservers)
+                return false;
+            return _readers.Remove(lockKey);
+        }
     }
 }

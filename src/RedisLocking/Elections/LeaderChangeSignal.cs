@@ -38,7 +38,8 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
 
         WatchConnection();
         await SubscribeAsync().ConfigureAwait(false);
-        if (!wheel.Schedule(this, clock.Now + Interval))
+        var isScheduled = wheel.Schedule(this, clock.Now + Interval);
+        if (!isScheduled)
             Wake();
         return woken.Task;
     }
@@ -89,7 +90,8 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
             if (_triedOn is { } tried)
                 await tried.UnsubscribeAsync(_channel, OnMessage, CommandFlags.FireAndForget).ConfigureAwait(false);
             _triedOn = multiplexer;
-            if (!await multiplexer.TrySubscribeAsync(_channel, OnMessage).WaitAsync(Interval, clock.Provider).ConfigureAwait(false))
+            var isSubscribed = await multiplexer.TrySubscribeAsync(_channel, OnMessage).WaitAsync(Interval, clock.Provider).ConfigureAwait(false);
+            if (!isSubscribed)
                 return;
             _subscribedOn = multiplexer;
             _triedOn = null;

@@ -38,7 +38,8 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
     {
         lock (_gate)
         {
-            if (_observers.Remove(observer) && _observers.Count == 0)
+            var wasRemoved = _observers.Remove(observer);
+            if (wasRemoved && _observers.Count == 0)
                 Wake();
         }
     }
@@ -60,7 +61,8 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
         {
             // Get the task before reading, so that any change or observer that this read misses completes the task.
             var next = await signal.NextAsync().ConfigureAwait(false);
-            if (GetObservers() is not [_, ..] observers)
+            var observers = GetObservers();
+            if (observers.Length == 0)
                 return;
 
             await ReadAsync(observers).ConfigureAwait(false);

@@ -19,7 +19,10 @@ internal sealed class RedisDetachedLeadership(DetachedGrant grant, ElectionKind 
         try
         {
             var revision = await _election.ReserveRevisionAsync(Keys, LeaseId, Ttl).ConfigureAwait(false);
-            return revision > 0 && await _election.ProclaimAsync(Keys, LeaseId, FencingToken, Ttl, revision, value).ConfigureAwait(false);
+            if (revision <= 0)
+                return false;
+
+            return await _election.ProclaimAsync(Keys, LeaseId, FencingToken, Ttl, revision, value).ConfigureAwait(false);
         }
         catch (StoreFailure failure)
         {

@@ -22,7 +22,8 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
         await kind.Host.Background.WaitAsync(Name, cancellationToken).ConfigureAwait(false);
         try
         {
-            return (await kind.ReadLeaderAsync(candidate.Keys).ConfigureAwait(false))?.Leader;
+            var proclamation = await kind.ReadLeaderAsync(candidate.Keys).ConfigureAwait(false);
+            return proclamation?.Leader;
         }
         catch (StoreFailure failure)
         {
@@ -41,7 +42,8 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
             while (true)
             {
                 var state = await observer.ReadAsync(cancellationToken).ConfigureAwait(false);
-                if (sequence.Update(state) is { } change)
+                var change = sequence.Update(state);
+                if (change is not null)
                     yield return change;
             }
         }
@@ -56,11 +58,14 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
         var campaignWait = new CampaignWait(wait, kind.Host.Clock.Provider);
         while (true)
         {
-            if (await candidate.TryAcquireAsync(campaignWait.Remaining, cancellationToken).ConfigureAwait(false) is not RedisLeadership leadership)
+            var lease = await candidate.TryAcquireAsync(campaignWait.Remaining, cancellationToken).ConfigureAwait(false);
+            if (lease is not RedisLeadership leadership)
                 return null;
+
             try
             {
-                if (await leadership.TryProclaimAsync(value).ConfigureAwait(false) && leadership.IsLive)
+                var isProclaimed = await leadership.TryProclaimAsync(value).ConfigureAwait(false);
+                if (isProclaimed && leadership.IsLive)
                     return leadership;
             }
             catch (LockUnavailableException failure) when (campaignWait.Remaining != TimeSpan.Zero && candidate.ContinuesWaitingAfter(failure))

@@ -51,7 +51,8 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
         var revision = Interlocked.Increment(ref _lastRevision);
         try
         {
-            if (!await _kind.ProclaimAsync(Entry, FencingToken, revision, value).ConfigureAwait(false))
+            var isProclaimed = await _kind.ProclaimAsync(Entry, FencingToken, revision, value).ConfigureAwait(false);
+            if (!isProclaimed)
                 return false;
         }
         catch (StoreFailure failure)
@@ -83,7 +84,8 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
         try
         {
             // If the lease is missing, the renewal is rejected, which marks the lease as lost.
-            if (await _kind.Scripts.CheckAsync(Entry.Keys, Entry.Id).ConfigureAwait(false) < 0)
+            var remainingMilliseconds = await _kind.Scripts.CheckAsync(Entry.Keys, Entry.Id).ConfigureAwait(false);
+            if (remainingMilliseconds < 0)
                 Entry.RenewSoon();
         }
         catch (StoreFailure)
@@ -103,7 +105,8 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
     private async ValueTask ProclaimOrThrowAsync(string value)
     {
         ThrowIfLost();
-        if (await TryProclaimAsync(value).ConfigureAwait(false))
+        var isProclaimed = await TryProclaimAsync(value).ConfigureAwait(false);
+        if (isProclaimed)
             return;
 
         // Redis has a different lease or none. Check the lock entry now, so that the loss is detected before the next renewal.

@@ -9,21 +9,20 @@ namespace RedisLocking.Idempotency;
 /// <summary>Stores the responses to idempotent requests in the same Redis server as their locks. Each record is in the hash slot of its lock.</summary>
 internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, TimeSpan? holdOff) : IAnswerStore, ILockingResponseStore
 {
+    private const int WriterIdBytes = 8;
+
     private static readonly RedisScript Begin = RedisScript.Load("Idempotency/begin.lua");
     private static readonly RedisScript Keep = RedisScript.Load("Idempotency/keep.lua");
     private static readonly RedisScript Find = RedisScript.Load("Idempotency/find.lua");
 
     private readonly RedisScript _acquire = LoadAcquire(holdOff);
     private readonly ScriptResender _resender = new(runner, mutexes.Store.OperationDeadline);
-    private readonly byte[] _writerId = RandomNumberGenerator.GetBytes(8);
+    private readonly byte[] _writerId = RandomNumberGenerator.GetBytes(WriterIdBytes);
     private long _calls;
 
     public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, RecordToBegin[] records, TimeSpan wait, CancellationToken cancellationToken)
     {
-        // The combined script can't be used in a Cluster, where the records are in different hash slots.
-        var requestLock = mutex is RedisLock { SharesHeld: false } redisMutex && redisMutex.Kind == mutexes && runner.Connection.Cluster.IsKnownToBeStandalone
-            ? new RequestLock(redisMutex, records, _acquire, runner)
-            : null;
+        var requestLock = mutex is RedisLock redisMutex && CanUseCombinedScript(redisMutex) ? new RequestLock(redisMutex, records, _acquire, runner) : null;
         var lease = await (requestLock ?? mutex).TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
         return new KeyAttempt(lease, requestLock?.FindRecords(lease, wait));
     }
@@ -45,11 +44,16 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
     {
         ArgumentNullException.ThrowIfNull(answer);
         var keepFor = RecordFormat.Milliseconds(answer.KeepFor);
-        RedisValue[] arguments = [answer.Token.Value, answer.Request, keepFor, answer.Answer, _writerId, Interlocked.Increment(ref _calls)];
-        return (long)await RunAsync(Keep, answer.Name, arguments, cancellationToken).ConfigureAwait(false) == 1;
+        var callNumber = Interlocked.Increment(ref _calls);
+        RedisValue[] arguments = [answer.Token.Value, answer.Request, keepFor, answer.Answer, _writerId, callNumber];
+        var reply = await RunAsync(Keep, answer.Name, arguments, cancellationToken).ConfigureAwait(false);
+        return (long)reply == 1;
     }
 
     private static RedisScript LoadAcquire(TimeSpan? holdOff) => RedisScript.LoadGranting(holdOff, "Idempotency/acquire.lua");
+
+    // The combined script can't be used in a Cluster, where the records are in different hash slots.
+    private bool CanUseCombinedScript(RedisLock mutex) => !mutex.SharesHeld && mutex.Kind == mutexes && runner.Connection.Cluster.IsKnownToBeStandalone;
 
     private RedisKey GetKey(LockName name) => runner.Keys.ForLock(name).Response;
 

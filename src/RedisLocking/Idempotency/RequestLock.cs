@@ -11,6 +11,11 @@ namespace RedisLocking.Idempotency;
 /// </summary>
 internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, RedisScript acquire, ScriptRunner runner) : RedisLock(mutex), IFirstAttempt
 {
+    // In the call to Idempotency/acquire.lua, these keys and arguments precede those of the records.
+    private const int FixedKeyCount = 2;
+    private const int FixedArgumentCount = 2;
+    private const int ArgumentsPerRecord = 2;
+
     /// <summary>The fencing token from the first attempt, or a value of 0 or less if the lock was held or no reply has arrived.</summary>
     private long _token;
     private AnswerRecord?[]? _found;
@@ -22,8 +27,8 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
     /// <summary>Returns the records as of the first attempt, or null if a later call determined the outcome of the acquisition.</summary>
     public AnswerRecord?[]? FindRecords(ILockLease? lease, TimeSpan wait)
     {
-        var hasDecided = lease is null ? _token <= 0 && wait == TimeSpan.Zero : _token == lease.FencingToken.Value;
-        return hasDecided ? _found : null;
+        var isFirstAttemptFinal = lease is null ? _token <= 0 && wait == TimeSpan.Zero : _token == lease.FencingToken.Value;
+        return isFirstAttemptFinal ? _found : null;
     }
 
     private AnswerRecord?[] ReadRecords(RedisResult reply)
@@ -31,6 +36,7 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
         var found = new AnswerRecord?[records.Length];
         for (var index = 0; index < found.Length; index++)
         {
+            // The records follow the fencing token. The script returns nil for a record that it has started with that token.
             found[index] = reply[1 + index] is { IsNull: false } unchanged
                 ? RecordFormat.Read(records[index].Name, unchanged)
                 : new AnswerRecord(new FencingToken(_token), records[index].Request, Answer: null);
@@ -54,6 +60,7 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
             return;
         }
 
+        // The script issues only one fencing token, regardless of how many the call requested.
         call.OnFewerTokens(1);
         call.OnReply(_token);
     }
@@ -63,24 +70,25 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
         if (cluster)
             throw StoreFailure.SlotsChanged();
 
-        var keys = new RedisKey[2 + records.Length];
+        var keys = new RedisKey[FixedKeyCount + records.Length];
         keys[0] = runner.GetCounterKey(Name, cluster: false);
         keys[1] = Keys.LockBytes;
         for (var index = 0; index < records.Length; index++)
-            keys[2 + index] = runner.Keys.ForLock(records[index].Name).Response;
+            keys[FixedKeyCount + index] = runner.Keys.ForLock(records[index].Name).Response;
         call.OnSending(runner.Clock.Now);
         return keys;
     }
 
     private RedisValue[] CreateArguments(BatchedCall call)
     {
-        var arguments = new RedisValue[2 + (2 * records.Length)];
+        var arguments = new RedisValue[FixedArgumentCount + (ArgumentsPerRecord * records.Length)];
         arguments[0] = call.Terms.Milliseconds;
         arguments[1] = call.Id;
         for (var index = 0; index < records.Length; index++)
         {
-            arguments[2 + (2 * index)] = records[index].Request;
-            arguments[3 + (2 * index)] = RecordFormat.Milliseconds(records[index].KeepFor);
+            var offset = FixedArgumentCount + (ArgumentsPerRecord * index);
+            arguments[offset] = records[index].Request;
+            arguments[offset + 1] = RecordFormat.Milliseconds(records[index].KeepFor);
         }
 
         return arguments;

@@ -42,7 +42,8 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
 
     public async ValueTask<bool> CompleteAsync(JobLease lease, DateTimeOffset occurrence, CancellationToken cancellationToken)
     {
-        var status = (await WriteAsync(Complete, lease, occurrence, [], cancellationToken).ConfigureAwait(false))[0];
+        var reply = await WriteAsync(Complete, lease, occurrence, [], cancellationToken).ConfigureAwait(false);
+        var status = reply[0];
         if (status == "settled")
             throw Occurrences.CreateAlreadySettledException(occurrence, lease.Name);
         if (status != "completed")
@@ -79,14 +80,22 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
 
     private async ValueTask<JobStatus> ReadAsync(LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
     {
-        var fields = (RedisValue[])(await RunAsync(Read, name, arguments, cancellationToken).ConfigureAwait(false))!;
+        var result = await RunAsync(Read, name, arguments, cancellationToken).ConfigureAwait(false);
+        var fields = (RedisValue[])result!;
+
+        // The stored starter is valid only if it was written for the latest attempt.
+        var hasStarter = fields[StatusField.Token] == fields[StatusField.StarterToken];
         return new JobStatus(
-            FromMilliseconds(fields[10])!.Value, FromSeconds(fields[0]), (int?)fields[1] ?? 0, FromSeconds(fields[2]), FromMilliseconds(fields[3]))
+            FromMilliseconds(fields[StatusField.Now])!.Value,
+            FromSeconds(fields[StatusField.Started]),
+            (int?)fields[StatusField.Attempts] ?? 0,
+            FromSeconds(fields[StatusField.Completed]),
+            FromMilliseconds(fields[StatusField.Success]))
         {
-            Registered = FromMilliseconds(fields[4]),
-            StartedBy = fields[5] == fields[6] ? JobSchedulers.Parse(fields[7]) : null,
-            Scheduler = JobSchedulers.Parse(fields[8]),
-            ScheduledSince = FromMilliseconds(fields[9]),
+            Registered = FromMilliseconds(fields[StatusField.Registered]),
+            StartedBy = hasStarter ? JobSchedulers.Parse(fields[StatusField.Starter]) : null,
+            Scheduler = JobSchedulers.Parse(fields[StatusField.Scheduler]),
+            ScheduledSince = FromMilliseconds(fields[StatusField.ScheduledSince]),
         };
     }
 
@@ -95,7 +104,8 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     {
         Occurrences.ThrowIfInvalid(occurrence, lease.Name);
         RedisValue[] arguments = [GetEntryId(lease), lease.FencingToken.Value, occurrence.ToUnixTimeSeconds(), MaxAhead, Lifetime, .. extraArguments];
-        var reply = (RedisValue[])(await RunAsync(script, lease.Name, arguments, cancellationToken).ConfigureAwait(false))!;
+        var result = await RunAsync(script, lease.Name, arguments, cancellationToken).ConfigureAwait(false);
+        var reply = (RedisValue[])result!;
         if (reply[0] == "ahead")
             throw Occurrences.CreateTooFarAheadException(occurrence, lease.Name, DateTimeOffset.FromUnixTimeMilliseconds((long)reply[1]));
         return reply;
@@ -112,5 +122,21 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         {
             throw new LockUnavailableException(name, $"The record of job '{name}' could not be read or stored: {failure.Message}.", failure);
         }
+    }
+
+    /// <summary>Defines the indexes of the fields in the reply of <c>Jobs/read.lua</c>.</summary>
+    private static class StatusField
+    {
+        public const int Started = 0;
+        public const int Attempts = 1;
+        public const int Completed = 2;
+        public const int Success = 3;
+        public const int Registered = 4;
+        public const int Token = 5;
+        public const int StarterToken = 6;
+        public const int Starter = 7;
+        public const int Scheduler = 8;
+        public const int ScheduledSince = 9;
+        public const int Now = 10;
     }
 }

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Options;
 
 namespace RedisLocking.Settings;
 
-/// <summary>A configuration section of an application that was checked and is ready to be bound to the options of the library.</summary>
+/// <summary>Represents a configuration section that was checked and is ready to be bound to the library's options.</summary>
 /// <param name="Values">The settings, in formats that the binder accepts.</param>
 /// <param name="Warnings">The problems that don't prevent the application from starting.</param>
 internal sealed record OptionsSection(IConfiguration Values, IReadOnlyList<string> Warnings)
@@ -34,7 +34,10 @@ internal sealed record OptionsSection(IConfiguration Values, IReadOnlyList<strin
         if (values.Count == 0)
             return section;
 
-        var copy = new ConfigurationBuilder().AddInMemoryCollection(section.AsEnumerable()).AddInMemoryCollection(values).Build();
+        var copy = new ConfigurationBuilder()
+            .AddInMemoryCollection(section.AsEnumerable())
+            .AddInMemoryCollection(values)
+            .Build();
         return section is IConfigurationSection { Path: var path } ? copy.GetSection(path) : copy;
     }
 }

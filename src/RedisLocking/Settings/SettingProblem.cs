@@ -1,6 +1,8 @@
 namespace RedisLocking.Settings;
 
-/// <summary>The kinds of problem that <see cref="SectionReader"/> detects. The library and the lock service decide which of them are errors.</summary>
+/// <summary>
+/// Specifies the kinds of problem that <see cref="SectionReader"/> detects. The library and the lock service decide which of them are errors.
+/// </summary>
 internal enum SettingProblemKind
 {
     /// <summary>A value that can't be converted to the type of its setting.</summary>
@@ -25,7 +27,7 @@ internal enum SettingProblemKind
     ForeignName,
 }
 
-/// <summary>A problem with one setting.</summary>
+/// <summary>Represents a problem with one setting.</summary>
 /// <param name="Kind">The kind of problem.</param>
 /// <param name="Path">The full configuration key.</param>
 /// <param name="Description">The rest of a message that starts with the key. It never contains a connection string.</param>
