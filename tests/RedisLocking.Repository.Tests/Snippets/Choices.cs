@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The policies of docs/locked.md.</summary>
+/// <summary>Contains the lock policies for docs/web/endpoints.md.</summary>
 internal static class Choices
 {
     public static void Configure(IServiceCollection services)

@@ -8,7 +8,7 @@ namespace RedisLocking.Repository.Tests.Snippets;
 
 #pragma warning disable CA1822 // An action is an instance method.
 
-/// <summary>The documents' words on locked endpoints.</summary>
+/// <summary>Contains the snippets for docs/web/endpoints.md.</summary>
 internal static class Endpoints
 {
     public static void OnAQuorum(WebApplicationBuilder builder)
@@ -24,7 +24,7 @@ internal static class Endpoints
         app.MapPost("/orders/{id}/pay", PayAsync).RequireLock("order:{id}");
 
         var accounts = app.MapGroup("/accounts/{account}").RequireLock("account:{account}");
-        accounts.MapPost("/transfer/{to}", TransferAsync).RequireLock("account:{account}", "account:{to}");   // all or none
+        accounts.MapPost("/transfer/{to}", TransferAsync).RequireLock("account:{account}", "account:{to}");   // Both locks or neither.
         accounts.MapGet("/", ShowAsync).DisableLocking();
         #endregion
     }
@@ -59,7 +59,7 @@ internal static class Endpoints
     #endregion
 
     #region aspnetcore-page
-    [Locked("edit:{id}", Methods = ["POST"])]   // opening the page takes no lock
+    [Locked("edit:{id}", Methods = ["POST"])]   // GET requests aren't locked.
     public sealed class EditModel : PageModel
     {
         public void OnGet(string id) => ViewData["id"] = id;
