@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The documents' words on registration and forms.</summary>
+/// <summary>Contains the snippets for docs/web/forms.md and related pages.</summary>
 internal static class Forms
 {
     public static void RazorPages(WebApplication app)

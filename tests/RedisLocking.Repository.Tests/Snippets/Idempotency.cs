@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The documents' words on idempotent endpoints.</summary>
+/// <summary>Contains the snippets for docs/web/idempotency.md.</summary>
 internal static class Idempotency
 {
     public static void Map(WebApplication app)
@@ -18,14 +18,17 @@ internal static class Idempotency
         #endregion
     }
 
-    public static void Configure(IServiceCollection services)
+    public static void Configure(WebApplicationBuilder builder)
     {
         #region idempotency-policies
-        services.Configure<IdempotencyOptions>(idempotency =>
-        {
-            idempotency.DefaultPolicy = idempotency.DefaultPolicy with { Wait = TimeSpan.FromSeconds(5) };
-            idempotency.AddPolicy("payments", new IdempotencyPolicy { AtMostOnce = true });
-        });
+        builder.Services.Configure<IdempotencyOptions>(options =>
+            options.AddPolicy("payments", options.DefaultPolicy with { KeepFor = TimeSpan.FromDays(7) }));
+        #endregion
+
+        var app = builder.Build();
+
+        #region idempotency-named-policy
+        app.MapPost("/payments", [Idempotent(Policy = "payments")] () => Results.Created());
         #endregion
     }
 
@@ -40,12 +43,12 @@ internal static class Idempotency
     public static void MapWithData(WebApplication app)
     {
         #region idempotency-sql
-        app.MapPost("/users", async (NewUser user, HttpContext context, DbDataSource database, SqlAnswerStore answers) =>
+        app.MapPost("/users", async (NewUser user, HttpContext context, DbDataSource database, SqlAnswerStore store) =>
         {
             await using var connection = await database.OpenConnectionAsync();
             await using var transaction = await connection.BeginTransactionAsync();
             var id = await AddUserAsync(connection, user);
-            var created = await context.KeepAnswerAsync(Results.Created($"/users/{id}", id), answer => answers.KeepAsync(transaction, answer));
+            var created = await context.KeepAnswerAsync(Results.Created($"/users/{id}", id), response => store.KeepAsync(transaction, response));
             await transaction.CommitAsync();
             return created;
         }).RequireIdempotency();

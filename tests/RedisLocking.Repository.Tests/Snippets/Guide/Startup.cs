@@ -19,11 +19,10 @@ internal static class Startup
         #region guide-idempotency-policy
         builder.Services.Configure<IdempotencyOptions>(options => options.DefaultPolicy = options.DefaultPolicy with
         {
-            Wait = TimeSpan.FromSeconds(10),       // how long a repeated request waits for the first
-            RequireKey = true,                     // a request without a key gets 400
-            KeepFor = TimeSpan.FromDays(3),        // how long answers are kept; the default is 24 hours
-            Key = "{header:X-Request-Id}",         // reads the key from another header
-            KeepStatus = status => status < 400,   // stores no 4xx, so a repeated request runs the handler
+            Wait = TimeSpan.FromSeconds(10),       // How long a duplicate waits for the first request.
+            RequireKey = true,                     // Rejects a request without a key.
+            KeepFor = TimeSpan.FromDays(3),        // How long responses are stored.
+            KeepStatus = status => status < 400,   // Doesn't store 4xx responses.
         });
         #endregion
 
