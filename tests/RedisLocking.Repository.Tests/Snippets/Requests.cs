@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The documents' words on requests of MediatR.</summary>
+/// <summary>Contains the snippets for docs/web/mediatr.md.</summary>
 internal static class Requests
 {
     public static void Add(IServiceCollection services)
@@ -12,7 +12,7 @@ internal static class Requests
         #region mediatr-post-processor
         services.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<RegisterUser>()
             .AddLocking()
-            .AddOpenBehavior(typeof(RequestPostProcessorBehavior<,>)));   // in place of AddRequestPostProcessor
+            .AddOpenBehavior(typeof(RequestPostProcessorBehavior<,>)));   // Replaces AddRequestPostProcessor.
         services.AddTransient<IRequestPostProcessor<RegisterUser, Guid?>, SaveUser>();
         #endregion
 
@@ -40,7 +40,7 @@ internal static class Requests
     public sealed class FailedOnConflict<TResponse> : ILockConflictFactory<TResponse>
         where TResponse : IResult<TResponse>
     {
-        public TResponse CreateResponse(LockConflictException conflict) => TResponse.Failed("Somebody is doing this right now.");
+        public TResponse CreateResponse(LockConflictException conflict) => TResponse.Failed("Another request is in progress.");
     }
     #endregion
 
@@ -51,7 +51,7 @@ internal static class Requests
 
     public interface IResult<TSelf>
     {
-        static abstract TSelf Failed(string why);
+        static abstract TSelf Failed(string reason);
     }
 
     public interface IUsers
