@@ -40,5 +40,20 @@ public sealed class PackageReadmeTests
         LinkRules.FindViolations([page, .. LinkTests.Documents.Select(MarkdownPage.Read)], path => File.Exists(RepositoryFiles.FullPath(path))).ShouldBeEmpty();
     }
 
+    // The Abstractions package contains this page, but not the pages that it links to.
+    [Fact]
+    public void Analyzer_page_links_are_absolute_and_refer_to_existing_pages()
+    {
+        const string path = "docs/analyzers.md";
+        var markdown = RepositoryFiles.Read(path);
+        MarkdownPage.Parse(path, markdown).Links.Where(link => !link.StartsWith('#'))
+            .ShouldAllBe(link => link.StartsWith($"{ProjectAddress}/blob/main/", StringComparison.Ordinal));
+
+        var page = MarkdownPage.Parse("analyzers.md", markdown.Replace($"{ProjectAddress}/blob/main/", "", StringComparison.Ordinal));
+        LinkRules.FindViolations([page, .. LinkTests.Documents.Select(MarkdownPage.Read)], IsPageOrFile).ShouldBeEmpty();
+
+        bool IsPageOrFile(string target) => target == page.Path || File.Exists(RepositoryFiles.FullPath(target));
+    }
+
     private static string Read(string package) => RepositoryFiles.Read($"src/{package}/README.md").ReplaceLineEndings("\n");
 }

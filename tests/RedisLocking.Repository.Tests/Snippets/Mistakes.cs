@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The words of docs/analyzers.md. The tests of the analyzers find each mistake here, and nothing in what is right.</summary>
+/// <summary>Contains the snippets for docs/analyzers.md. The analyzer tests verify the diagnostics that each one produces.</summary>
 internal static class Mistakes
 {
     public static void Templates(WebApplication app)
@@ -59,7 +59,7 @@ internal static class Mistakes
     {
         #region rl0004-wrong
         await using var lease = await one.TryAcquireAsync(ct);
-        await WorkAsync(ct);   // with the lock, or without it
+        await WorkAsync(ct);   // runs even if the lock wasn't acquired
         #endregion
     }
 
