@@ -24,7 +24,7 @@ internal static class CommandLineParser
           --page FILE        also replace the tables of these scenarios in a Markdown page
           --help             print this
 
-        The durations are estimates for two cores. docs/benchmarks.md explains the results.
+        The durations are estimates for two cores. tests/RedisLocking.Benchmarks/README.md explains the results.
         Exit code: 0 measured; 1 something failed; 2 the options are wrong; 130 stopped by Ctrl+C.
         """;
 
