@@ -56,7 +56,7 @@ public sealed class DifferentialTests : IDisposable
     [Fact]
     public void Every_accepted_difference_has_a_row_in_the_migration_page()
     {
-        var page = RepositoryRoot.Read("docs/migration.md");
+        var page = RepositoryRoot.Read("docs/switching.md");
 
         DocumentedDifferences.ShouldAllBe(difference => page.Contains($"\n| {difference.Row} |", StringComparison.Ordinal));
     }

@@ -8,40 +8,35 @@ using StackExchange.Redis;
 #region from-distributedlock-aliases
 using Medallion.Threading;
 using RedisLocking;
-using IDistributedLock = RedisLocking.IDistributedLock;        // the new one, wherever the file says no more
-using MedallionLock = Medallion.Threading.IDistributedLock;    // the old one, for as long as it is there
+using IDistributedLock = RedisLocking.IDistributedLock;
+using MedallionLock = Medallion.Threading.IDistributedLock;
 #endregion
 
-// Outside of the namespace RedisLocking, as a user's code is: inside it there would be no clash.
+// Like application code, this file is outside the RedisLocking namespace. Inside it, IDistributedLock wouldn't be ambiguous.
 namespace Shop;
 
-/// <summary>Code on its way from another library.</summary>
+/// <summary>Contains the adapter registrations that docs/switching.md shows.</summary>
 public sealed class Migrations(IDistributedLockProvider old, ILockProvider locks)
 {
     public MedallionLock Old => old.CreateLock("report");
 
     public IDistributedLock New => locks.Mutex("report");
 
-    public static void KeepCalls(IHostApplicationBuilder builder)
+    public static void RegisterAdapterOnly(IHostApplicationBuilder builder)
     {
         #region distributedlock-adapter
         builder.AddRedisLocks();
-        builder.Services.AddDistributedLockProviders();   // was: AddSingleton<IDistributedLockProvider>(…)
-        #endregion
-
-        #region redlock-adapter
-        builder.AddRedisLocks();
-        builder.Services.AddRedLockFactory();   // was: AddSingleton<IDistributedLockFactory>(…)
+        builder.Services.AddDistributedLockProviders();   // For RedLock.net, call AddRedLockFactory().
         #endregion
     }
 
-    public static void TakeBoth(IHostApplicationBuilder builder)
+    public static void RegisterBothLibraries(IHostApplicationBuilder builder)
     {
         #region together-distributedlock
         builder.AddRedisLocks();
         builder.Services
             .TogetherWith(provider => new RedisDistributedSynchronizationProvider(provider.GetRequiredService<IConnectionMultiplexer>().GetDatabase()))
-            .AddDistributedLockProviders();      // your calls stay as they are
+            .AddDistributedLockProviders();
         #endregion
 
         #region together-redlock

@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace Shop;
 
-/// <summary>Contains the code of docs/from-set-nx.md. The migration tests run it against callers of <c>LockTakeAsync</c>.</summary>
+/// <summary>Contains the <c>SET NX</c> examples of docs/switching.md. The migration tests run it against callers of <c>LockTakeAsync</c>.</summary>
 public sealed class SetNxRecipes(ILockProvider locks, IDatabase database)
 {
     public static void AddBothLocks(IServiceCollection services)

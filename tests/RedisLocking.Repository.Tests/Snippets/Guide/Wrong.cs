@@ -66,14 +66,6 @@ internal static class Wrong
         #endregion
     }
 
-    public static void Switch(WebApplicationBuilder builder)
-    {
-        #region guide-switch-wrong
-        builder.AddRedisLocks();
-        builder.Services.AddDistributedLockProviders();
-        #endregion
-    }
-
     public static void Connect(WebApplicationBuilder builder)
     {
         #region guide-prefix-wrong
