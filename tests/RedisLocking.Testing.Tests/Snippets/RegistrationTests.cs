@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Testing.Tests.Snippets;
 
-/// <summary>The documents' tests of a whole application.</summary>
+/// <summary>Contains the application tests that docs/testing.md shows.</summary>
 [Tier.Unit]
 #region testing-host
 public sealed class RegistrationTests : IDisposable
@@ -18,23 +18,23 @@ public sealed class RegistrationTests : IDisposable
         host.ConfigureTestServices(services => services.AddTestLocking(_locks)));
 
     [Fact]
-    public async Task A_name_that_is_being_registered_elsewhere_is_409()
+    public async Task Registration_returns_409_while_another_caller_holds_the_lock()
     {
-        using var anotherServer = _locks.Hold("register:ada");
+        using var otherHolder = _locks.Hold("register:ada");
 
-        using var answer = await _app.CreateClient().PostAsJsonAsync("/users", new { userName = "Ada" });
+        using var response = await _app.CreateClient().PostAsJsonAsync("/users", new { userName = "Ada" });
 
-        Assert.Equal(HttpStatusCode.Conflict, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.Conflict, response.StatusCode);
     }
 
     [Fact]
-    public async Task A_Redis_that_is_down_is_503()
+    public async Task Registration_returns_503_while_Redis_is_unavailable()
     {
         using var outage = _locks.Fail();
 
-        using var answer = await _app.CreateClient().PostAsJsonAsync("/users", new { userName = "Ada" });
+        using var response = await _app.CreateClient().PostAsJsonAsync("/users", new { userName = "Ada" });
 
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
     }
 
     public void Dispose()

@@ -68,7 +68,7 @@ internal static class Right
     public static async Task TestAsync(TestLocks locks)
     {
         #region guide-test-right
-        using var anotherServer = locks.Hold("order:42");
+        using var otherHolder = locks.Hold("order:42");
         Assert.Equal("LockConflictException", await PayAsync(locks));
         #endregion
     }
