@@ -5,17 +5,17 @@ using RedisLocking.Repository.Tests.Packages;
 
 namespace RedisLocking.Repository.Tests.Guide;
 
-/// <summary>Installs the packages with a source mapping as Getting started describes, and runs the guide's tests on the finished program.</summary>
+/// <summary>Installs the packages as the documentation describes, and verifies that the resulting projects can be tested, committed and cloned.</summary>
 /// <remarks>Third-party packages come from the local cache, so the whole solution must be restored first.</remarks>
 [Collection(nameof(SharedClone))]
 [Tier.System]
 public sealed partial class FinishedShopTests(PackedClone clone)
 {
-    private static readonly string GettingStarted = RepositoryFiles.Read("docs/guide/getting-started.md").ReplaceLineEndings("\n");
-    private static readonly string Testing = RepositoryFiles.Read("docs/guide/testing.md").ReplaceLineEndings("\n");
+    private static readonly string GettingStarted = RepositoryFiles.Read("docs/getting-started.md").ReplaceLineEndings("\n");
+    private static readonly string Testing = RepositoryFiles.Read("docs/testing.md").ReplaceLineEndings("\n");
 
     [Fact]
-    public async Task Guide_tests_pass_without_Redis()
+    public async Task Documented_tests_pass_without_Redis_in_a_solution_with_source_mapping()
     {
         var solution = clone.CreateApplicationFolder("FinishedShop");
         await clone.AddSourceAsync(solution);
@@ -29,6 +29,44 @@ public sealed partial class FinishedShopTests(PackedClone clone)
         output.ShouldContain("Total: 2, Errors: 0, Failed: 0, Skipped: 0");
     }
 
+    [Theory]
+    [InlineData("README.md")]
+    [InlineData("docs/getting-started.md")]
+    public async Task Project_with_the_standard_gitignore_builds_from_a_fresh_clone_of_its_repository(string page)
+    {
+        var markdown = RepositoryFiles.Read(page);
+        var folder = clone.CreateEmptyFolder($"Committed-{Path.GetFileNameWithoutExtension(page)}");
+        var commands = QuickStart.GetInstallCommands(markdown);
+        commands.ShouldContain(QuickStart.Pack);
+        await clone.RunAsync(folder, string.Join(" && ", commands.Select(AdaptInstallCommand)));
+        var project = Directory.GetDirectories(folder).ShouldHaveSingleItem();
+        await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), Walkthrough.Parse(markdown).Programs[^1]);
+
+        await clone.RunAsync(project, "dotnet new gitignore && git init --quiet && git add --all");
+        await clone.RunAsync(project, "git -c user.name=Tests -c user.email=tests@localhost commit --quiet --message Initial");
+        await clone.RunAsync(project, "git clone --quiet . ../Checkout");
+
+        // Without the original project and with an empty cache, the RedisLocking packages can only come from the commit.
+        Directory.Delete(project, recursive: true);
+        var cache = Path.Combine(folder, "cache");
+        await clone.RunAsync(Path.Combine(folder, "Checkout"), $"env NUGET_PACKAGES='{cache}' dotnet build");
+
+        Directory.Exists(Path.Combine(cache, "redislocking", PackedClone.Version)).ShouldBeTrue();
+    }
+
+    // Reuses the packages that the fixture has built, and avoids the public feed.
+    private string AdaptInstallCommand(string command) => command switch
+    {
+        _ when command == QuickStart.Pack => $"cp -R '{clone.Packages.FullName}' {QuickStart.FeedFolder}",
+        "dotnet new web" => $"{command} --no-restore",
+        "dotnet new nugetconfig" => $"{command} && {PackedClone.ReplacePublicFeed}",
+        _ => LimitFloatingVersion(command),
+    };
+
+    // The version still floats, but only up to the version whose dependencies are in the local cache.
+    private static string LimitFloatingVersion(string command) =>
+        command.Replace("'10.*'", $"'{GetVersion("Microsoft.EntityFrameworkCore.Sqlite")}-*'", StringComparison.Ordinal);
+
     private static async Task MapSourcesAsync(string path)
     {
         var ours = GettingStarted.Split("```xml\n")[1].Split("```")[0];
@@ -39,9 +77,9 @@ public sealed partial class FinishedShopTests(PackedClone clone)
 
     private async Task CreateShopAsync(string folder)
     {
-        // The version still floats, but only up to the version whose dependencies are in the local cache.
-        var add = GettingStarted.Replace("'10.*'", $"'{GetVersion("Microsoft.EntityFrameworkCore.Sqlite")}-*'", StringComparison.Ordinal)
-            .Split('\n').Where(line => line.StartsWith("dotnet add package ", StringComparison.Ordinal));
+        var add = QuickStart.GetInstallCommands(GettingStarted)
+            .Where(command => command.StartsWith("dotnet add package ", StringComparison.Ordinal))
+            .Select(LimitFloatingVersion);
         await clone.RunAsync(folder, string.Join(" && ", add.Prepend("dotnet new web --no-restore")));
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), Walkthrough.Parse(GettingStarted).Programs[^1]);
     }
@@ -49,7 +87,7 @@ public sealed partial class FinishedShopTests(PackedClone clone)
     // The shop project now has a floating version. The RedisLocking packages must still install afterward.
     private async Task CreateTestsAsync(string folder)
     {
-        var usings = Namespace().Matches(Testing.Split("The file needs `using` for ")[1].Split('\n')[0])
+        var usings = Namespace().Matches(Testing.Split("The file needs `using` directives for ")[1].Split('\n')[0])
             .Select(name => $"using {name.Groups["name"].Value};\n");
         var tests = DocumentCode.Find("testing.md", Testing).Single(code => code.Region == "testing-host").Text;
         await File.WriteAllTextAsync(Path.Combine(folder, "RegistrationTests.cs"), string.Concat(usings) + tests);

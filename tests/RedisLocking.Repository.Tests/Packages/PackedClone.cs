@@ -19,6 +19,9 @@ public sealed class PackedClone : IAsyncLifetime
     /// </summary>
     public const string Version = "0.99.65534";
 
+    /// <summary>The command that replaces the public feed in a new <c>nuget.config</c> with the local package cache.</summary>
+    public const string ReplacePublicFeed = "dotnet nuget update source nuget --source \"$NUGET_FALLBACK_PACKAGES\" --configfile nuget.config";
+
     private static readonly string MachinePackages =
         typeof(PackedClone).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(metadata => metadata.Key == "NuGetPackageRoot").Value!;
 
@@ -45,7 +48,7 @@ public sealed class PackedClone : IAsyncLifetime
     public string PackOutput { get; private set; } = "";
 
     /// <summary>Gets the folder that contains the packages.</summary>
-    public DirectoryInfo Packages => new(Path.Combine(_folder.FullName, "First", "packages"));
+    public DirectoryInfo Packages => new(Path.Combine(_folder.FullName, "First", QuickStart.FeedFolder));
 
     public async ValueTask InitializeAsync()
     {
@@ -56,17 +59,19 @@ public sealed class PackedClone : IAsyncLifetime
     /// <summary>Opens a package for reading.</summary>
     public ZipArchive Open(string package) => ZipFile.OpenRead(Path.Combine(Packages.FullName, $"{package}.{Version}.nupkg"));
 
+    /// <summary>Creates a folder that is deleted together with the packages.</summary>
+    public string CreateEmptyFolder(string name) => _folder.CreateSubdirectory(name).FullName;
+
     /// <summary>Creates an application folder that has the packages in the location that the README specifies.</summary>
     public string CreateApplicationFolder(string name)
     {
-        var folder = _folder.CreateSubdirectory(name).FullName;
-        Directory.CreateSymbolicLink(Path.Combine(folder, "packages"), Packages.FullName);
+        var folder = CreateEmptyFolder(name);
+        Directory.CreateSymbolicLink(Path.Combine(folder, QuickStart.FeedFolder), Packages.FullName);
         return folder;
     }
 
     /// <summary>Writes <c>nuget.config</c> by using the README's commands. The local package cache replaces the public feed.</summary>
-    public Task AddSourceAsync(string folder) =>
-        RunAsync(folder, $"{QuickStart.AddSource} && dotnet nuget update source nuget --source \"$NUGET_FALLBACK_PACKAGES\" --configfile nuget.config");
+    public Task AddSourceAsync(string folder) => RunAsync(folder, $"{QuickStart.AddSource} && {ReplacePublicFeed}");
 
     /// <inheritdoc cref="CommandLine.RunAsync"/>
     public Task<string> RunAsync(string folder, string command) => RunAsync(folder, command, new());
@@ -85,7 +90,7 @@ public sealed class PackedClone : IAsyncLifetime
                 <OutputType>Library</OutputType>
                 <Nullable>enable</Nullable>
                 <ImplicitUsings>enable</ImplicitUsings>
-                <RestoreSources>$(MSBuildProjectDirectory)/packages</RestoreSources>
+                <RestoreSources>$(MSBuildProjectDirectory)/{QuickStart.FeedFolder}</RestoreSources>
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="{package}" Version="{Version}" />

@@ -2,23 +2,36 @@ using RedisLocking.Repository.Tests.Docs;
 
 namespace RedisLocking.Repository.Tests.Packages;
 
-/// <summary>Extracts the quick start commands and program from the README.</summary>
+/// <summary>Extracts the opening program and the installation commands from the README.</summary>
 internal static class QuickStart
 {
-    private static readonly string Text = RepositoryFiles.Read("README.md").ReplaceLineEndings("\n")
-        .Split("<!-- quick start -->")[1].Split("<!-- /quick start -->")[0];
+    private const string PackPrefix = "dotnet pack ";
+
+    private static readonly string Readme = RepositoryFiles.Read("README.md");
+    private static readonly IReadOnlyList<string> Commands = GetInstallCommands(Readme);
 
     /// <summary>Gets the complete <c>Program.cs</c>.</summary>
-    public static string Program { get; } = DocumentCode.Find("README.md", Text).ShouldHaveSingleItem().Text;
+    public static string Program => DocumentCode.Find("README.md", Readme).Single(code => code.Region is null).Text;
 
     /// <summary>Gets the command that creates the packages.</summary>
-    public static string Pack => Commands[0];
+    public static string Pack => Commands.Single(command => command.StartsWith(PackPrefix, StringComparison.Ordinal));
+
+    /// <summary>Gets the name of the folder to which <see cref="Pack"/> writes the packages.</summary>
+    public static string FeedFolder => Pack.Split(" --output ")[1];
 
     /// <summary>Gets the commands that add the package source to a new <c>nuget.config</c>.</summary>
-    public static string AddSource => string.Join(" && ", Commands[1..3]);
+    public static string AddSource => JoinCommands("dotnet new nugetconfig", "dotnet nuget add source ");
 
     /// <summary>Gets the commands that add the packages to an application.</summary>
-    public static string Add => string.Join(" && ", Commands[3..]);
+    public static string Add => JoinCommands("dotnet add package ");
 
-    private static string[] Commands { get; } = Text.Split("```sh\n")[1].Split("\n```")[0].Split('\n');
+    /// <summary>Returns the lines of the page's <c>bash</c> block that builds and installs the packages.</summary>
+    public static IReadOnlyList<string> GetInstallCommands(string markdown) =>
+        markdown.ReplaceLineEndings("\n").Split("```bash\n").Skip(1)
+            .Select(text => text.Split("\n```")[0])
+            .Single(block => block.Contains(PackPrefix, StringComparison.Ordinal))
+            .Split('\n');
+
+    private static string JoinCommands(params string[] prefixes) =>
+        string.Join(" && ", Commands.Where(command => prefixes.Any(prefix => command.StartsWith(prefix, StringComparison.Ordinal))));
 }
