@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>Verifies that the permissions in docs/redis.md match the commands in the scripts. Other tests run each feature with those permissions.</summary>
+/// <summary>Verifies that the permissions in docs/operations/redis.md match the commands in the scripts. Other tests run each feature with them.</summary>
 [Tier.Unit]
 public sealed partial class PermissionTableTests
 {
@@ -28,7 +28,7 @@ public sealed partial class PermissionTableTests
                     "src/RedisLocking/Quorum").Order(StringComparer.Ordinal));
 
     [Theory]
-    [InlineData("readers-writer locks", "src/RedisLocking/Permits", "src/RedisLocking/MultiLocks")]
+    [InlineData("reader-writer locks", "src/RedisLocking/Permits", "src/RedisLocking/MultiLocks")]
     [InlineData("administration", "src/RedisLocking/Administration")]
     [InlineData("elections", "src/RedisLocking/Elections")]
     [InlineData("idempotent endpoints", "src/RedisLocking/Idempotency")]
@@ -44,7 +44,7 @@ public sealed partial class PermissionTableTests
     public void Documented_ACL_command_covers_all_lock_types() =>
         DocumentedPermissions.Line.Order(StringComparer.Ordinal)
             .ShouldBe(
-                new[] { DocumentedPermissions.Mutexes, "readers-writer locks", "administration", "elections" }.SelectMany(DocumentedPermissions.Row)
+                new[] { DocumentedPermissions.Mutexes, "reader-writer locks", "administration", "elections" }.SelectMany(DocumentedPermissions.Row)
                     .Distinct().Order(StringComparer.Ordinal));
 
     private static IEnumerable<string> GetCommands(params string[] folders) =>

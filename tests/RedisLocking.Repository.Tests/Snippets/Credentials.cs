@@ -9,13 +9,13 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>Tokens and certificates: the code of docs/options.md. It is built and never run, because it would ask real services.</summary>
+/// <summary>The authentication examples in docs/operations/redis.md. They are compiled but never run, because they call real services.</summary>
 internal static class Credentials
 {
     public static async Task UseEntraIdAsync(IHostApplicationBuilder builder, TokenCredential credential)
     {
         #region entra-id
-        var entra = await new ConfigurationOptions().ConfigureForAzureWithTokenCredentialAsync(credential); // such as a DefaultAzureCredential
+        var entra = await new ConfigurationOptions().ConfigureForAzureWithTokenCredentialAsync(credential);
         builder.AddRedisLocks(configure: options => options.ConfigureClient = (client, _) =>
         {
             client.Defaults = entra.Defaults;
@@ -49,7 +49,7 @@ internal static class Credentials
         #endregion
     }
 
-    // The signature of the method in Microsoft.Azure.StackExchangeRedis, which is no dependency of this repository.
+    // The signature of the method in Microsoft.Azure.StackExchangeRedis, which isn't a dependency of this repository.
     private static Task<ConfigurationOptions> ConfigureForAzureWithTokenCredentialAsync(this ConfigurationOptions options, TokenCredential credential) =>
         throw new NotSupportedException($"{options} and {credential} are only compiled.");
 }

@@ -5,15 +5,15 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>How an application gets its locks: the code of docs/set-up.md, docs/redis.md and docs/telemetry.md.</summary>
+/// <summary>The registration examples in docs/operations and docs/upgrading/README.md.</summary>
 internal static class Registrations
 {
     public static void Register(IHostApplicationBuilder builder)
     {
         #region set-up
-        builder.AddRedisLocks();                       // ConnectionStrings:Redis
-        builder.AddRedisLocks("cache");                // ConnectionStrings:cache
-        builder.AddRedisLocks(connectionName: null);   // the IConnectionMultiplexer that you registered
+        builder.AddRedisLocks();                       // Uses ConnectionStrings:Redis.
+        builder.AddRedisLocks("cache");                // Uses ConnectionStrings:cache.
+        builder.AddRedisLocks(connectionName: null);   // Uses the registered IConnectionMultiplexer.
         builder.AddRedisLocks(configure: options => options.ConnectionString = "localhost:6379");
         #endregion
     }
@@ -23,9 +23,15 @@ internal static class Registrations
         #region register
         services.AddRedisLocking("localhost:6379", options => options.Ttl = TimeSpan.FromMinutes(2));
         services.AddRedisLocking(configuration.GetSection("Locks"));
-        services.AddRedisLocking(); // the IConnectionMultiplexer that you registered
+        services.AddRedisLocking();
         services.AddRedisLocking(provider => provider.GetRequiredKeyedService<IConnectionMultiplexer>("locks"));
-        services.AddKeyedRedisLocking("billing", "billing-redis:6379"); // for [FromKeyedServices("billing")]
+        #endregion
+    }
+
+    public static void RegisterKeyedProvider(IHostApplicationBuilder builder)
+    {
+        #region keyed-provider
+        builder.Services.AddKeyedRedisLocking("billing", "billing-redis:6379");
         #endregion
     }
 
@@ -33,9 +39,9 @@ internal static class Registrations
     {
         #region own-client
         var options = ConfigurationOptions.Parse("localhost:6379");
-        options.AbortOnConnectFail = false;                      // a missing Redis does not stop the start
-        options.BacklogPolicy = BacklogPolicy.FailFast;          // a call that was not sent fails at once, and is made again
-        options.ReconnectRetryPolicy = new LinearRetry(500);     // tries to reconnect every half second
+        options.AbortOnConnectFail = false;                    // Start even if Redis is unavailable.
+        options.BacklogPolicy = BacklogPolicy.FailFast;        // Fail unsent commands so that the library can retry them.
+        options.ReconnectRetryPolicy = new LinearRetry(500);   // Try to reconnect every 500 ms.
         builder.Services.AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(options));
         builder.AddRedisLocks(connectionName: null);
         #endregion

@@ -66,26 +66,11 @@ internal static class Wrong
         #endregion
     }
 
-    public static void Connect(WebApplicationBuilder builder)
-    {
-        #region guide-prefix-wrong
-        builder.AddRedisLocks();
-        #endregion
-    }
-
     public static async Task WorkAsync(ILockProvider locks)
     {
         #region guide-lost-wrong
         await using var lease = await locks.Mutex("import").AcquireAsync(TimeSpan.FromSeconds(5));
         await ImportAsync(CancellationToken.None);
-        #endregion
-    }
-
-    public static async Task LookAsync(ILockAdministration administration, CancellationToken ct)
-    {
-        #region guide-look-wrong
-        if (await administration.FindAsync("import", ct) is null)
-            await ImportAsync(ct);
         #endregion
     }
 

@@ -33,7 +33,7 @@ public sealed partial class AlertRuleTests(ChartTools tools)
     [Fact]
     public async Task Every_alert_is_documented_and_has_an_incident_test()
     {
-        var page = await File.ReadAllTextAsync(Path.Combine(RepositoryFolder.Root, "docs", "telemetry.md"));
+        var page = await File.ReadAllTextAsync(Path.Combine(RepositoryFolder.Root, "docs", "operations", "monitoring.md"));
         var rules = await RenderAsync("");
 
         Documented().Matches(page).Select(match => $"RedisLocking{match.Groups[1].Value}").ShouldBe(rules.Keys, ignoreOrder: true);
@@ -81,6 +81,6 @@ public sealed partial class AlertRuleTests(ChartTools tools)
     [GeneratedRegex(@"redislocking_(?:leases|service)_\w+")]
     private static partial Regex Metric();
 
-    [GeneratedRegex(@"^\| `([A-Z][a-z]\w+)` \|", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\| `RedisLocking(\w+)` \|", RegexOptions.Multiline)]
     private static partial Regex Documented();
 }

@@ -87,7 +87,8 @@ public sealed partial class AdviceTests
     }
 
     [Fact]
-    public void Advised_Sentinel_rules_match_the_documentation() => RepositoryRoot.Read("docs/redis.md").ShouldContain($"`{SentinelCheck.Rules}`");
+    public void Advised_Sentinel_rules_match_the_documentation() =>
+        RepositoryRoot.Read("docs/operations/redis.md").ShouldContain($"`{SentinelCheck.Rules}`");
 
     private static async Task CreateUserAsync(IEnumerable<RedisServer> servers, string rules)
     {

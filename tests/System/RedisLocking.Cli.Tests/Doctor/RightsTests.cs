@@ -7,7 +7,7 @@ public sealed class RightsTests
 {
     private static readonly string[] Rows =
     [
-        DocumentedPermissions.Mutexes, "readers", "administration", "elections", "idempotent", "ReplicaAcks", "versioned values",
+        DocumentedPermissions.Mutexes, "reader-writer", "administration", "elections", "idempotent", "ReplicaAcks", "versioned values",
         "lifetimes", "listing", "history",
     ];
 
