@@ -3,7 +3,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The code of docs/deadlocks.md.</summary>
+/// <summary>The code of docs/locks/deadlocks.md.</summary>
 internal static class Deadlocks
 {
     public static async Task TransferAsync(ILockProvider locks, string from, string to, Func<Task> transferAsync, CancellationToken ct)
@@ -19,9 +19,9 @@ internal static class Deadlocks
                 await transferAsync();
                 return;
             }
-            catch (LockConflictException) when (attempt < 10)   // includes LockDeadlockException
+            catch (LockConflictException) when (attempt < 10)   // Includes LockDeadlockException.
             {
-                // The first lock is released here. All retries use one order, so they cannot deadlock with each other.
+                // The first lock has been released. Retries use the same order, so they can't deadlock with each other.
                 Array.Sort(names, StringComparer.Ordinal);
             }
         }
@@ -33,8 +33,8 @@ internal static class Deadlocks
         #region deadlock-rules
         builder.AddRedisLocks(configure: options =>
         {
-            options.Deadlocks.Order = ["customer:", "order:"];   // customers first, then orders, then all others
-            options.Deadlocks.Recursion = LockRuleAction.Refuse;   // no flow asks for a lock that it holds
+            options.Deadlocks.Order = ["customer:", "order:"];   // Customers, then orders, then all other locks.
+            options.Deadlocks.Recursion = LockRuleAction.Refuse;
         });
         #endregion
     }

@@ -1,34 +1,33 @@
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The code of docs/locks.md and docs/guide/locks.md.</summary>
+/// <summary>The code of docs/locks/locks.md.</summary>
 internal static class Leases
 {
     public static async Task HoldAsync(ILockLease lease)
     {
         #region hold
-        var token = lease.FencingToken;        // rises with every grant
-        var lost = lease.Lost;                 // a CancellationToken
-        lease.ThrowIfLost();                   // stops early if the loss is known
-        var ours = await lease.ReleaseAsync(); // true: it was yours to the end
+        var token = lease.FencingToken;                    // Increases with each acquisition.
+        var isLost = lease.Lost.IsCancellationRequested;   // Lost is a CancellationToken.
+        lease.ThrowIfLost();                               // Throws LockLostException.
+        var wasHeld = await lease.ReleaseAsync();          // False if the lease was lost.
         #endregion
-        _ = (token, lost, ours);
+        _ = (token, isLost, wasHeld);
     }
 
     public static void Kinds(ILockProvider locks)
     {
         #region kinds
-        var one = locks.Mutex("order:42");                // one holder
-        var read = locks.ReadLock("catalog");             // any number of readers,
-        var write = locks.WriteLock("catalog");           // or one writer
-        var slots = locks.Semaphore("smtp", permits: 5);  // five holders
-        var both = locks.AllOf("account:1", "account:2"); // all of them, or none
-        var mixed = locks.AllOf(read, one);
+        var read = locks.ReadLock("catalog");               // Any number of readers,
+        var write = locks.WriteLock("catalog");             // or one writer.
+        var slots = locks.Semaphore("smtp", permits: 5);    // Up to five holders.
+        var both = locks.AllOf("account:1", "account:2");   // Both mutexes, or neither.
+        var mixed = locks.AllOf(read, locks.Mutex("order:42"));
         #endregion
 
         #region min-hold
-        var mails = locks.Semaphore("smtp", 100, new() { MinHold = TimeSpan.FromMinutes(1) });
+        var emails = locks.Semaphore("smtp", 100, new() { MinHold = TimeSpan.FromMinutes(1) });   // 100 per minute.
         #endregion
-        _ = (write, slots, both, mixed, mails);
+        _ = (write, slots, both, mixed, emails);
     }
 
     public static async Task UpgradeAsync(IDistributedLock read, TimeSpan wait, CancellationToken ct)
@@ -39,7 +38,7 @@ internal static class Leases
         if (writer is null)
             return;
         await RefreshAsync(writer.FencingToken, ct);
-        await using var again = await writer.DowngradeAsync(ct);
+        await using var downgraded = await writer.DowngradeAsync(ct);
         #endregion
     }
 

@@ -1,6 +1,6 @@
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The code of docs/sessions.md.</summary>
+/// <summary>The code of docs/locks/long-held-locks.md.</summary>
 internal static class Sessions
 {
     public static async Task OwnAsync(ILockProvider locks, IEnumerable<int> devices, CancellationToken ct)
@@ -10,7 +10,7 @@ internal static class Sessions
         foreach (var device in devices)
         {
             if (await session.Mutex(LockName.Format($"device:{device}")).TryAcquireAsync(ct) is { } lease)
-                Serve(device, lease, lease.Lost);   // until it is released, or the session ends
+                Serve(device, lease, lease.Lost);   // Runs until the lease is released or lost.
         }
 
         await UntilStoppedAsync(session.Lost, ct);

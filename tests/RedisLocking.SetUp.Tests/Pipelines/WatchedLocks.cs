@@ -3,7 +3,6 @@ using RedisLocking.Jobs;
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
 /// <summary>A provider wrapper that uses only the public API and reports each lock name that its callers use.</summary>
-#region wrapped-provider
 public sealed class WatchedLocks(ILockProvider inner, Action<LockName> seen) : ILockProvider, IServiceProvider
 {
     public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => inner.Mutex(See(name), options);
@@ -18,7 +17,7 @@ public sealed class WatchedLocks(ILockProvider inner, Action<LockName> seen) : I
     public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) =>
         inner.OpenSessionAsync(ttl, cancellationToken);
 
-    // Keeps the administration, the stored answers, the warnings of the health check and the limit of the TTL.
+    // Forwards administration, the idempotency store, the health check warnings and the TTL limit.
     public object? GetService(Type serviceType) => (inner as IServiceProvider)?.GetService(serviceType);
 
     private LockName See(LockName name)
@@ -27,4 +26,3 @@ public sealed class WatchedLocks(ILockProvider inner, Action<LockName> seen) : I
         return name;
     }
 }
-#endregion

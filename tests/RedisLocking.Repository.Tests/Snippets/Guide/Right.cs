@@ -10,15 +10,6 @@ namespace RedisLocking.Repository.Tests.Snippets.Guide;
 /// <summary>The right version of each common mistake in the guide.</summary>
 internal static class Right
 {
-    public static async Task CheckAsync(ILockProvider locks)
-    {
-        #region guide-check-right
-        await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.FromSeconds(5));
-        if (!await IsPaidAsync(42))
-            await PayAsync(42);
-        #endregion
-    }
-
     public static void Map(WebApplication app)
     {
         #region guide-case-right
@@ -40,13 +31,6 @@ internal static class Right
         await fence.GuardAsync(transaction, lease);
         await MarkAsPaidAsync(transaction);
         await transaction.CommitAsync();
-        #endregion
-    }
-
-    public static async Task ScheduleAsync(ILockProvider locks, DateTimeOffset dueTime)
-    {
-        #region guide-job-right
-        await locks.Job("report").RunOnceAsync(dueTime, (run, ct) => WriteReportAsync(ct));
         #endregion
     }
 

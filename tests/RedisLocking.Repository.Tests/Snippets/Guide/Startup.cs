@@ -11,11 +11,6 @@ internal static class Startup
 {
     public static void Register(WebApplicationBuilder builder)
     {
-        #region guide-register
-        builder.AddRedisLocks();
-        builder.Services.AddScoped<Payments>();
-        #endregion
-
         #region guide-idempotency-policy
         builder.Services.Configure<IdempotencyOptions>(options => options.DefaultPolicy = options.DefaultPolicy with
         {
@@ -33,19 +28,15 @@ internal static class Startup
         #region guide-job-options
         builder.Services.AddCronJob<Report>("nightly-report", "0 2 * * *", job =>
         {
-            job.TimeZone = "Europe/Berlin";                                     // the default is UTC
-            job.MaxAttempts = 5;                                                // after an exception or a crash; the default is 3
-            job.Lease = new LeaseOptions { MaxHold = TimeSpan.FromHours(2) };   // cancels a run that hangs
+            job.TimeZone = "Europe/Berlin";                                     // The default is UTC.
+            job.MaxAttempts = 5;                                                // Across all instances. The default is 3.
+            job.Lease = new LeaseOptions { MaxHold = TimeSpan.FromHours(2) };   // Cancels a run that hangs.
         });
         #endregion
 
         #region guide-job-names
         foreach (var region in builder.Configuration.GetSection("Regions").GetChildren())
             builder.Services.AddCronJob<Report>($"report:{region.Value}", "@daily");
-        #endregion
-
-        #region guide-leader
-        builder.Services.AddLeaderElectedService<Outbox>("outbox");
         #endregion
 
         #region guide-in-memory
@@ -57,8 +48,8 @@ internal static class Startup
         #region guide-failover
         builder.AddRedisLocks(configure: options =>
         {
-            options.ReplicaAcks = 1;                             // no grant until a replica has it
-            options.RestartHoldOff = TimeSpan.FromSeconds(30);   // no grants for 30 s after a failover or a restart
+            options.ReplicaAcks = 1;                             // Wait until one replica has the lock.
+            options.RestartHoldOff = TimeSpan.FromSeconds(30);   // Grant no locks for 30 s after a failover or restart.
         });
         #endregion
 
@@ -113,15 +104,4 @@ internal static class Startup
         app.MapPost("/import", ImportAsync).RequireLock("import", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed });
         #endregion
     }
-
-    #region guide-leader-class
-    public sealed class Outbox : ILeaderElectedService
-    {
-        public async Task ExecuteAsync(ILeadership leadership, CancellationToken ct)
-        {
-            while (!ct.IsCancellationRequested)   // cancelled when this server no longer leads
-                await SendNextMessageAsync(ct);
-        }
-    }
-    #endregion
 }

@@ -10,16 +10,6 @@ namespace RedisLocking.Repository.Tests.Snippets.Guide;
 /// <summary>The wrong version of each common mistake in the guide.</summary>
 internal static class Wrong
 {
-    public static async Task CheckAsync(ILockProvider locks)
-    {
-        #region guide-check-wrong
-        if (await IsPaidAsync(42))
-            return;
-        await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.FromSeconds(5));
-        await PayAsync(42);
-        #endregion
-    }
-
     public static void Map(WebApplication app)
     {
         #region guide-case-wrong
@@ -43,34 +33,11 @@ internal static class Wrong
         #endregion
     }
 
-    public static async Task ScheduleAsync(ILockProvider locks)
-    {
-        #region guide-job-wrong
-        await locks.Mutex("report").TryRunAsync((lease, ct) => WriteReportAsync(ct));
-        #endregion
-    }
-
-    public static async Task EditAsync(ILockProvider locks, LeaseHandle handle, int id)
-    {
-        #region guide-handle-wrong
-        await using var lease = await locks.Attach(handle).HoldAsync();
-        await SaveAsync(id, lease);
-        #endregion
-    }
-
     public static async Task TestAsync(TestLocks locks)
     {
         #region guide-test-wrong
         var results = await Task.WhenAll(PayAsync(locks), PayAsync(locks));
         Assert.Contains("LockConflictException", results);
-        #endregion
-    }
-
-    public static async Task WorkAsync(ILockProvider locks)
-    {
-        #region guide-lost-wrong
-        await using var lease = await locks.Mutex("import").AcquireAsync(TimeSpan.FromSeconds(5));
-        await ImportAsync(CancellationToken.None);
         #endregion
     }
 
