@@ -4,7 +4,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The code of docs/jobs.md.</summary>
+/// <summary>The code of docs/jobs/cron-jobs.md.</summary>
 public static class Jobs
 {
     public interface IReports
@@ -15,16 +15,26 @@ public static class Jobs
     public static void Add(WebApplicationBuilder builder)
     {
         #region job-prefix
-        builder.Services.Configure<JobSchedulerOptions>(o => o.NamePrefix = "billing:");   // the job "cleanup" becomes "billing:cleanup"
+        builder.Services.Configure<JobSchedulerOptions>(o => o.NamePrefix = "billing:");   // "cleanup" becomes "billing:cleanup".
         #endregion
     }
 
-    public static async Task<JobOutcome> RunAsync(ILockProvider locks, IReports reports, DateTimeOffset night, CancellationToken stop)
+    public static async Task<JobOutcome> RunAsync(ILockProvider locks, IReports reports, DateTimeOffset scheduledTime, CancellationToken stop)
     {
         #region run-once
         JobOutcome outcome = await locks.Job("nightly-report").RunOnceAsync(
-            night, (run, ct) => reports.WriteAsync(run.Occurrence, run.FencingToken, ct), stop);
+            scheduledTime, (run, ct) => reports.WriteAsync(run.Occurrence, run.FencingToken, ct), stop);
         #endregion
         return outcome;
     }
+
+    #region shared-storage-job
+    public sealed class ImportJob(ILockProvider locks)
+    {
+        public async Task RunAsync(int tenantId, CancellationToken ct) =>
+            await locks.Mutex(LockName.Format($"import:{tenantId}")).TryRunAsync((lease, stop) => ImportAsync(tenantId, stop), ct);
+    }
+    #endregion
+
+    private static Task ImportAsync(int tenantId, CancellationToken ct) => File.WriteAllTextAsync($"{tenantId}.txt", "", ct);
 }

@@ -17,7 +17,7 @@ internal static class Questions
     public static async Task PauseJobAsync(ILockProvider locks, CancellationToken ct)
     {
         #region question-pause-job
-        await using var pause = await locks.Mutex("report").AcquireAsync(Timeout.InfiniteTimeSpan, ct);   // waits for a current run
+        await using var pause = await locks.Mutex("report").AcquireAsync(Timeout.InfiniteTimeSpan, ct);   // Waits for the current run.
         await MaintainAsync(pause.Lost);
         #endregion
     }

@@ -37,7 +37,7 @@ public sealed class HangfireTests
     {
         #region hangfire-schedule
         jobs.AddOrUpdate<NightlyReport>("nightly-report", job => job.RunAsync(null!, default), cron,
-            new RecurringJobOptions { MisfireHandling = MisfireHandlingMode.Strict });   // by default, "Time" differs on each server
+            new RecurringJobOptions { MisfireHandling = MisfireHandlingMode.Strict });   // Otherwise, "Time" differs between instances.
         #endregion
     }
 
@@ -53,7 +53,7 @@ public sealed class HangfireTests
             var due = DateTimeOffset.FromUnixTimeSeconds(time);
             var outcome = await locks.Job("nightly-report").RunOnceAsync(due, (run, ct) => reports.WriteAsync(due, run.FencingToken, ct), stop);
             if (outcome == JobOutcome.GivenUp)
-                throw new InvalidOperationException("All attempts have failed.");   // or Hangfire's retry would count as a success
+                throw new InvalidOperationException("All attempts have failed.");   // Otherwise, Hangfire reports a success.
         }
     }
     #endregion

@@ -68,12 +68,12 @@ public sealed class QuartzTests
     }
 
     #region quartz-job
-    [DisallowConcurrentExecution]   // keeps missed occurrences in their order
+    [DisallowConcurrentExecution]   // Runs missed occurrences in order.
     public sealed class NightlyReport(ILockProvider locks, WrittenReports reports, IHostApplicationLifetime application) : IJob
     {
         public async Task Execute(IJobExecutionContext context)
         {
-            // Quartz does not cancel its token at a shutdown, and would wait for the run of another server.
+            // Quartz doesn't cancel its token at shutdown, so the job would keep waiting for another instance's run.
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, application.ApplicationStopping);
             try
             {
@@ -84,7 +84,7 @@ public sealed class QuartzTests
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
-                // A server that waits takes over.
+                // A waiting instance takes over.
             }
         }
     }
