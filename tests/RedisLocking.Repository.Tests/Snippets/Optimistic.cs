@@ -4,24 +4,17 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The documents' words on versions.</summary>
+/// <summary>The code of docs/versioned-values.md.</summary>
 internal static class Optimistic
 {
-    public static void Add(WebApplicationBuilder builder)
-    {
-        #region optimistic-add
-        builder.Services.AddRedisOptimisticStore("localhost:6379");   // or AddInMemoryOptimisticStore(), for development and tests
-        #endregion
-    }
-
     public static async Task<int> UseValuesAsync(IVersionedStore store, CancellationToken ct)
     {
         #region optimistic-values
-        Entry<Settings>? read = await store.GetAsync<Settings>("settings", ct);   // null: there is none
-        await store.PutAsync("settings", read!.Value with { Limit = 5 }, read.Version, ct);   // or VersionConflictException
-        await store.PutAsync("settings", new Settings(3), Expected.Absent, ct);   // only creates; Expected.Present only replaces
+        Entry<Settings>? read = await store.GetAsync<Settings>("settings", ct);   // Null if the key doesn't exist.
+        await store.PutAsync("settings", read!.Value with { Limit = 5 }, read.Version, ct);   // Only if the version matches.
+        await store.PutAsync("settings", new Settings(3), Expected.Absent, ct);   // Only if the key doesn't exist.
         await store.DeleteAsync("settings", read.Version, ct);
-        int visits = await store.GetValueAsync<int>("visits", ct);   // the value alone; 0: there is none
+        int visits = await store.GetValueAsync<int>("visits", ct);   // 0 if the key doesn't exist.
         #endregion
         return visits;
     }
@@ -36,20 +29,7 @@ internal static class Optimistic
             .Else(left)
             .CommitAsync(ct);
         if (!result.Succeeded)
-            Console.WriteLine(result.Of(left)?.Value);   // typed: an Entry<int>?
-        #endregion
-    }
-
-    public static async Task TransferAsync(IVersionedStore store, CancellationToken ct)
-    {
-        #region optimistic-stm
-        await store.RunAsync(async tx =>
-        {
-            var from = await tx.GetAsync<int>("{bank}:ann");
-            var to = await tx.GetAsync<int>("{bank}:bob");
-            tx.Put("{bank}:ann", from - 10);
-            tx.Put("{bank}:bob", to + 10);
-        }, cancellationToken: ct);
+            Console.WriteLine(result.Of(left)?.Value);
         #endregion
     }
 
@@ -57,7 +37,7 @@ internal static class Optimistic
     {
         #region optimistic-lifetime
         await store.PutAsync("code:7", 4711, Lifetime.Of(TimeSpan.FromMinutes(5)), ct);
-        await store.PutAsync("node:7", "http://10.0.0.7", Expected.Absent, Lifetime.Of(session), ct);   // or a lease
+        await store.PutAsync("node:7", "http://10.0.0.7", Expected.Absent, Lifetime.Of(session), ct);
         #endregion
     }
 
@@ -78,8 +58,8 @@ internal static class Optimistic
         await store.History.EnableAsync(new HistoryLimits { MaxAge = TimeSpan.FromDays(7), MaxVersions = 100 }, ct);
 
         Entry<Settings>? yesterday = await store.GetAsOfAsync<Settings>("settings", DateTimeOffset.UtcNow.AddDays(-1), ct);
-        var both = await store.GetAllAsOfAsync<int>(["{bank}:ann", "{bank}:bob"], revision, ct);   // at one moment
-        await store.History.CompactAsync(revision, ct);   // removes what was before
+        var both = await store.GetAllAsOfAsync<int>(["{bank}:ann", "{bank}:bob"], revision, ct);   // A consistent snapshot.
+        await store.History.CompactAsync(revision, ct);   // Removes older states.
         #endregion
     }
 
@@ -87,7 +67,7 @@ internal static class Optimistic
     {
         #region optimistic-watch
         await foreach (Change<Settings> change in store.WatchAsync<Settings>(KeyRange.Key("settings"), cancellationToken: ct))
-            Console.WriteLine($"{change.Revision}: {change.Entry?.Value.Limit}");   // null: it was deleted
+            Console.WriteLine($"{change.Revision}: {change.Entry?.Value.Limit}");   // Entry is null for a deletion.
         #endregion
     }
 
@@ -96,7 +76,7 @@ internal static class Optimistic
         #region optimistic-group
         var order = store.Group("order:42");
         var seen = await order.ReadAsync(["head", "line:1"], ct);
-        await order.ChangeAsync(seen.Version, [EntryChange.Put(order.Key("line:2"), 3)], ct);   // refused if any member has changed
+        await order.ChangeAsync(seen.Version, [EntryChange.Put(order.Key("line:2"), 3)], ct);   // Throws if any member has changed.
         #endregion
     }
 
@@ -113,10 +93,10 @@ internal static class Optimistic
     {
         #region optimistic-sequence
         var invoices = store.Sequence("invoice");
-        SequenceRange numbers = await invoices.NextAsync(10, ct);   // ten numbers
-        bool returned = await invoices.TryReturnAsync(numbers, ct);   // if they were not used
+        SequenceRange numbers = await invoices.NextAsync(10, ct);   // Reserves ten numbers.
+        bool returned = await invoices.TryReturnAsync(numbers, ct);   // Returns unused numbers.
         await store.Sequence("slot").SetRangeAsync(SequenceOptions.Range(1, 999, cycle: true), ct);
-        var fast = invoices.InBlocksOf(1000);   // keep this object: it takes a block at a time
+        var fast = invoices.InBlocksOf(1000);   // Reuse this object, which caches a block.
         #endregion
         return (returned, fast);
     }
