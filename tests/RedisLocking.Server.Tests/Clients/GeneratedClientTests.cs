@@ -64,7 +64,7 @@ public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture r
         run.ShouldSucceed();
         var events = (await service.Http.GetAsync($"/v1/history/{Name}")).Json.GetProperty("events").EnumerateArray().ToList();
         events.Select(lockEvent => lockEvent.GetProperty("type").GetString()).ShouldBe(["released", "granted"]);
-        run.Output.ShouldContain($"token {events[1].GetProperty("token").GetInt64()} lasts 60");
+        run.Output.ShouldContain($"token {events[1].GetProperty("token").GetInt64()} expires in 60");
         (await service.Http.GetAsync($"/v1/locks/{Name}")).Status.ShouldBe(HttpStatusCode.NotFound);
     }
 }

@@ -8,8 +8,8 @@ using Microsoft.Kiota.Bundle;
 var http = new DefaultRequestAdapter(new AnonymousAuthenticationProvider()) { BaseUrl = Environment.GetEnvironmentVariable("LOCKS_URL") ?? "http://localhost:8080" };
 var locks = new LockClient(http);
 
-var taken = await locks.V1.Locks["order/42"].PostAsync(new AcquireRequest { Ttl = "1m", Owner = "job-7" });
-var renewed = await locks.V1.Leases[taken!.Lease!].PutAsync();
-Console.WriteLine($"token {taken.Token} lasts {renewed!.ExpiresIn}");
-await locks.V1.Leases[taken.Lease!].DeleteAsync();
+var acquired = await locks.V1.Locks["order/42"].PostAsync(new AcquireRequest { Ttl = "1m", Owner = "job-7" });
+var renewed = await locks.V1.Leases[acquired!.Lease!].PutAsync();
+Console.WriteLine($"token {acquired.Token} expires in {renewed!.ExpiresIn}");
+await locks.V1.Leases[acquired.Lease!].DeleteAsync();
 #endregion

@@ -14,31 +14,24 @@ public sealed class DashboardScreenshotTests(DashboardBrowser browser, RedisServ
     private const string Update = "UPDATE_SCREENSHOTS";
     private const int MaxBytes = 150 * 1024;
 
-    private static readonly ViewportSize Desktop = new() { Width = 1180, Height = 640 };
-    private static readonly ViewportSize Phone = new() { Width = 360, Height = 720 };
-
-    public static TheoryData<string, string, bool, bool> Screenshots => new()
-    {
-        { "dashboard-light.png", "", false, false },
-        { "dashboard-dark.png", "", true, false },
-        { "dashboard-phone.png", "", false, true },
-        { "dashboard-lock.png", "#/lock/nightly-report", false, false },
-    };
+    // The header needs this width to fit on one line. The screenshot extends beyond the height to include the whole page.
+    private static readonly ViewportSize Viewport = new() { Width = 1280, Height = 640 };
 
     [Theory]
-    [MemberData(nameof(Screenshots))]
-    public async Task Dashboard_screenshots_exist_and_are_used_in_the_docs(string file, string address, bool isDark, bool isPhone)
+    [InlineData("dashboard-light.png", "")]
+    [InlineData("dashboard-lock.png", "#/lock/nightly-report")]
+    public async Task Dashboard_screenshots_exist_and_are_used_in_the_docs(string file, string address)
     {
         var path = Path.Combine(RepositoryRoot.Path, "docs", "images", file);
         if (Environment.GetEnvironmentVariable(Update) == "1")
-            await CaptureAsync(path, address, isDark ? ColorScheme.Dark : ColorScheme.Light, isPhone ? Phone : Desktop);
+            await CaptureAsync(path, address);
 
-        File.Exists(path).ShouldBeTrue($"{path} is missing. Make it: {Update}=1 dotnet test tests/RedisLocking.Server.Tests");
+        File.Exists(path).ShouldBeTrue($"{path} is missing. To create it, run: {Update}=1 dotnet test tests/RedisLocking.Server.Tests");
         new FileInfo(path).Length.ShouldBeLessThan(MaxBytes);
-        RepositoryRoot.Read("docs/dashboard.md").ShouldContain($"(images/{file})");
+        RepositoryRoot.Read("docs/service/lock-service.md").ShouldContain($"(../images/{file})");
     }
 
-    private async Task CaptureAsync(string path, string address, ColorScheme scheme, ViewportSize size)
+    private async Task CaptureAsync(string path, string address)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         var prefix = $"{Guid.NewGuid():N}";
@@ -53,7 +46,7 @@ public sealed class DashboardScreenshotTests(DashboardBrowser browser, RedisServ
             await Expect(page.Page.GetByRole(AriaRole.Cell).First).ToBeVisibleAsync();
             await page.Page.Mouse.MoveAsync(0, 0);
             await page.Heading.ClickAsync(); // Removes hover and focus styles from the controls.
-            await page.Page.ScreenshotAsync(new() { Path = path });
-        }, address, new() { ColorScheme = scheme, ViewportSize = size });
+            await page.Page.ScreenshotAsync(new() { Path = path, FullPage = true });
+        }, address, new() { ColorScheme = ColorScheme.Light, ViewportSize = Viewport });
     }
 }

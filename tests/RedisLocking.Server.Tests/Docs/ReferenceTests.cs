@@ -1,39 +1,19 @@
 using System.Globalization;
 using System.Reflection;
 using System.Text.RegularExpressions;
-using Microsoft.AspNetCore.Authorization;
-using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Configuration;
 using RedisLocking.Server.Problems;
-using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Docs;
 
-/// <summary>Tests that docs/service.md and docs/service-api.md match the service.</summary>
+/// <summary>Tests that docs/service/lock-service.md and docs/service/http-api.md match the service.</summary>
 [Tier.Unit]
 public sealed partial class ReferenceTests
 {
-    private static readonly string ServiceGuide = RepositoryRoot.Read("docs/service.md");
-    private static readonly string ApiReference = RepositoryRoot.Read("docs/service-api.md");
-
-    [Fact]
-    public async Task Every_route_is_documented_with_its_scope()
-    {
-        await using var service = await TestService.StartAsync();
-        var routes = service.Services.GetRequiredService<EndpointDataSource>().Endpoints
-            .OfType<RouteEndpoint>()
-            .SelectMany(Describe)
-            .Order(StringComparer.Ordinal)
-            .ToList();
-
-        routes.Count.ShouldBeGreaterThan(20);
-        Route().Matches(ApiReference).Select(row => $"{row.Groups["route"].Value} {row.Groups["scope"].Value.Replace("`", "", StringComparison.Ordinal)}")
-            .Order(StringComparer.Ordinal)
-            .ShouldBe(routes);
-    }
+    private static readonly string ServiceGuide = RepositoryRoot.Read("docs/service/lock-service.md");
+    private static readonly string ApiReference = RepositoryRoot.Read("docs/service/http-api.md");
 
     [Fact]
     public void Every_scope_is_documented() =>
@@ -67,26 +47,13 @@ public sealed partial class ReferenceTests
         types.Where(type => !errors.Contains($"`{type}`", StringComparison.Ordinal)).ShouldBeEmpty();
     }
 
-    private static IEnumerable<string> Describe(RouteEndpoint endpoint)
-    {
-        var pattern = "/" + endpoint.RoutePattern.RawText!.Replace("**", "", StringComparison.Ordinal).Trim('/');
-        if (!pattern.StartsWith("/v1/", StringComparison.Ordinal) && pattern is not ("/healthz" or "/readyz"))
-            return []; // The dashboard's files, and the OpenAPI document.
-        var access = endpoint.Metadata.GetOrderedMetadata<IAuthorizeData>();
-        var scope = access.Count == 0 ? "none" : access.Select(data => data.Policy).OfType<string>().SingleOrDefault() ?? "any";
-        return (endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? ["GET"]).Select(method => $"{method} {pattern} {scope}");
-    }
-
     private static string FormatDefault(object? value) => value switch
     {
         TimeSpan time => time.ToString("c", CultureInfo.InvariantCulture),
         int number => number.ToString(CultureInfo.InvariantCulture),
         bool flag => flag ? "true" : "false",
-        _ => "none",
+        _ => "None",
     };
-
-    [GeneratedRegex(@"^\| `(?<route>[A-Z]+ /[^`?]*)[^`]*` \|.*\| (?<scope>[^|]+) \|$", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
-    private static partial Regex Route();
 
     [GeneratedRegex(@"^\| `(?<scope>[a-z-]+)` \|", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex Scope();

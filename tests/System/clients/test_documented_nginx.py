@@ -1,4 +1,4 @@
-"""Runs the nginx block of docs/service.md, unchanged, in front of the service."""
+"""Runs the nginx block of docs/service/lock-service.md, unchanged, in front of the service."""
 
 import contextlib
 import http.client
@@ -16,7 +16,7 @@ from nginx import Nginx
 from proxy import Proxy, lose_answer
 from servers import API_KEY, PATIENCE, ROOT, Redis, Service, eventually
 
-PAGE = (ROOT / "docs/service.md").read_text()
+PAGE = (ROOT / "docs/service/lock-service.md").read_text()
 BLOCK = PAGE.split("```nginx\n")[1].split("```")[0]
 MAX_TRANSACTION_SIZE = 4 * 1024 * 1024
 

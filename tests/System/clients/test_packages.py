@@ -38,13 +38,13 @@ def assert_holds_a_lock(command: list[str], proxy: Proxy) -> None:
     assert [request.status for request in proxy.seen("DELETE")[earlier:]] == [204]
 
 
-@pytest.mark.parametrize("page", ["docs/clients.md", "src/python/README.md"])
+@pytest.mark.parametrize("page", ["docs/service/clients.md", "src/python/README.md"])
 def test_the_examples_in_python_run(page: str, proxy: Proxy) -> None:
     for example in examples(page, "python"):
         assert_holds_a_lock([python(), "-c", example], proxy)
 
 
-@pytest.mark.parametrize("page", ["docs/clients.md", "src/typescript/README.md"])
+@pytest.mark.parametrize("page", ["docs/service/clients.md", "src/typescript/README.md"])
 def test_the_examples_in_typescript_compile_and_run(page: str, proxy: Proxy) -> None:
     checks = ["--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2023", "--lib", "es2023"]
     sources: list[Path] = []
