@@ -37,7 +37,7 @@ public sealed partial class ReferenceTests
 
     [Fact]
     public void Documented_global_options_match_the_root_command() =>
-        OptionsIn(Document.Section(Page, "Where locks are")).Order()
+        OptionsIn(Document.Section(Page, "Global options")).Order()
             .ShouldBe(Root.Options.Where(symbol => symbol is not (HelpOption or VersionOption)).SelectMany(Names).Order());
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed partial class ReferenceTests
         var named = Variable().Matches(string.Concat(Root.Options.Select(symbol => symbol.Description))).Select(match => match.Value).Distinct().ToList();
 
         named.Count.ShouldBe(6);
-        Variable().Matches(Document.Section(Page, "Where locks are")).Select(match => match.Value).Distinct().Order().ShouldBe(named.Order());
+        Variable().Matches(Document.Section(Page, "Global options")).Select(match => match.Value).Distinct().Order().ShouldBe(named.Order());
     }
 
     [Fact]

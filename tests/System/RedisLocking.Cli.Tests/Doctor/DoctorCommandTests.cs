@@ -26,7 +26,7 @@ public sealed partial class DoctorCommandTests
         printed.GetProperty("status").GetString().ShouldBe("warning");
         printed.GetProperty("checks").EnumerateArray().Select(check => check.GetProperty("id").GetString())
             .ShouldBe(
-                DocumentedId().Matches(section[section.IndexOf("| check |", StringComparison.Ordinal)..section.IndexOf("```json", StringComparison.Ordinal)])
+                DocumentedId().Matches(section[section.IndexOf("| Check |", StringComparison.Ordinal)..section.IndexOf("```json", StringComparison.Ordinal)])
                     .Select(match => match.Value));
         await DoctorRunner.ShouldBeEmptyAsync(redis);
     }
