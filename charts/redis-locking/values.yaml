@@ -1,11 +1,11 @@
-# Every value is told in README.md. An empty text means "not set": the service's own default holds then.
+# README.md describes every value. An empty string means "not set", so the service's default applies.
 
 nameOverride: ""
 fullnameOverride: ""
 commonLabels: {}
 # Added to every object, but not to pod templates or volume claims. An object's specific annotations take precedence.
 commonAnnotations: {}
-# The code that an upgrade asks for if it can do harm.
+# The confirmation code that a rejected upgrade prints.
 confirmUpgrade: ""
 
 image:
@@ -15,7 +15,7 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# How many servers. They share nothing but Redis; `store: memory` allows one.
+# The number of service instances, which share only Redis. Must be 1 with `store: memory`.
 replicas: 2
 
 autoscaling:
@@ -29,10 +29,10 @@ podDisruptionBudget:
   maxUnavailable: 1
   minAvailable: null
 
-# Where the locks are kept:
-#   embedded  a Redis of this release's own (`redis`)
-#   external  a Redis that exists (`externalRedis`)
-#   memory    inside the one server: everything is forgotten when it restarts
+# Where locks are stored:
+#   embedded  in a Redis server that this release installs (`redis`)
+#   external  in an existing Redis deployment (`externalRedis`)
+#   memory    in a single service instance, which loses all data when it restarts
 store: embedded
 
 redis:
@@ -41,14 +41,14 @@ redis:
     tag: 7.4-alpine
     digest: ""
     pullPolicy: IfNotPresent
-  # The Secret with its password; generated, and kept over upgrades, when no name is given.
+  # The Secret with the Redis password. If no name is specified, a Secret is generated and preserved across upgrades.
   auth:
     existingSecret: ""
     passwordKey: redis-password
   # Three pods with Redis and Sentinel, so that locks survive the loss of a node.
   replication:
     enabled: false
-    # No two pods share this label of a node. Empty: they may share a node.
+    # The node label that must differ between the Redis pods. If empty, they can share a node.
     topologyKey: kubernetes.io/hostname
     sentinelResources:
       requests:
@@ -57,7 +57,7 @@ redis:
       limits:
         memory: 64Mi
   podDisruptionBudget:
-    # null: only with replication. For the single Redis, true blocks the drain of its node.
+    # If null, enabled only with replication. For a single Redis server, true blocks draining its node.
     enabled: null
   appendFsync: everysec
   maxMemory: 192mb
@@ -98,16 +98,16 @@ externalRedis:
     serverName: ""
     caSecret: ""
     caKey: ca.crt
-  # A Secret with the password (no comma in it), or with the whole connection string.
+  # A Secret with the password, which must not contain commas, or with the complete connection string.
   auth:
     existingSecret: ""
     passwordKey: redis-password
     connectionStringKey: ""
-    # true mounts passwordKey as a file, which the servers read again: the password can change without a restart, and may have commas.
+    # Mounts passwordKey as a file that the service reloads, so the password can change without a restart and can contain commas.
     passwordAsFile: false
   ports: []
 
-# What the service hands to the locks (docs/options.md). Times are hh:mm:ss.
+# Lock options (docs/reference/options.md). Durations use the format hh:mm:ss.
 locks:
   keyPrefix: ""
   ttl: ""
@@ -119,21 +119,21 @@ limits:
   maxWait: ""
   maxWaiting: 10000
   requestsPerSecond: 10000
-  # How full Redis may be for values to be written. Empty: 75% of the embedded Redis, and no limit in an external one.
+  # The Redis memory use at which writes of values are rejected. If empty, 75% for the embedded Redis, and no limit for an external one.
   valuesMemory: ""
 
-# After a SIGTERM requests are served for so long, until every load balancer has heard. The grace period follows from it.
+# How long requests are served after SIGTERM, so that load balancers can remove the pod. The termination grace period is 40 seconds longer.
 drainDelaySeconds: 5
 
 apiKeys:
-  # One key with all rights, generated and kept over upgrades. It stands in a Secret; NOTES say how to read it.
+  # Generates a key with all permissions, which is stored in a Secret and preserved across upgrades. `helm install` prints how to read it.
   generateAdmin: true
-  # Keys by their hashes: {name, hash, scopes, prefixes}. `dotnet RedisLocking.Server.dll create-key` makes one.
+  # Additional keys, as {name, hash, scopes, prefixes}. To create one, run `dotnet RedisLocking.Server.dll create-key`.
   keys: []
-  # Or a Secret that holds the whole file; generateAdmin and keys are then left out.
+  # A Secret with the complete API keys file. If set, no key is generated, and keys must be empty.
   existingSecret: ""
   existingSecretKey: keys.json
-  # true: no keys, and whoever reaches the service may take every lock away.
+  # Disables API keys, so any client that can reach the service can acquire or force-release any lock.
   allowAnonymous: false
 
 logLevel: Information
@@ -153,8 +153,8 @@ ingress:
   enabled: false
   className: ""
   annotations: {}
-  # Prefer the path "/". A proxy that takes another path off and normalizes the rest changes the names of locks that contain slashes.
-  # nginx does that with `proxy_pass http://x/;` or a `rewrite`. Let the controller pass the path on unchanged.
+  # Prefer the path "/". A proxy that strips a base path and normalizes the rest changes lock names that contain slashes.
+  # nginx does that with `proxy_pass http://x/;` or a `rewrite`. Configure the controller to forward the path unchanged.
   hosts: []
   tls: []
 
@@ -177,11 +177,11 @@ metrics:
     annotations: {}
   alerts:
     enabled: false
-    # PrometheusRule for the Prometheus operator; ConfigMap holds the same rules as a file for `rule_files`.
+    # PrometheusRule for the Prometheus Operator, or ConfigMap to provide the same rules as a file for `rule_files`.
     kind: PrometheusRule
     labels: {}
     ruleLabels: {}
-    # Label matchers that find the metrics of this installation. Empty: those that the ServiceMonitor gives them.
+    # Label matchers that select the metrics of this installation. If empty, the labels that the ServiceMonitor assigns are used.
     selector: ""
     disabled: []
     thresholds:
@@ -194,23 +194,23 @@ metrics:
 otlp:
   endpoint: ""
   protocol: grpc
-  # More ports that the network policy opens: those of the collector's pods, if its Service has other ones.
+  # Additional ports that the network policy allows. Add the collector's pod ports if they differ from its Service ports.
   ports: []
 
 networkPolicy:
   enabled: true
-  # Who may reach the service; by default every pod of its namespace. Empty: nobody but `helm test`.
+  # The peers that can reach the service. The default is all pods in the namespace. If empty, only `helm test` is admitted.
   clients:
     - podSelector: {}
-  # Who may read the metrics.
+  # The peers that can read the metrics.
   monitoring:
     - namespaceSelector:
         matchLabels:
           kubernetes.io/metadata.name: monitoring
-  # Where the service may connect to, on the ports it needs. Empty: to anywhere, on these ports alone.
+  # The peers that the service can connect to. An empty list allows any destination, but only on the required ports.
   egress:
     dns: []
-    # The ports of the DNS pods, which may differ from that of their Service. Those of OpenShift listen at 5353.
+    # The ports of the DNS pods, which can differ from the Service port. OpenShift uses 5353.
     dnsPorts: [53, 5353]
     redis: []
     otlp: []
@@ -247,7 +247,7 @@ nodeSelector: {}
 tolerations: []
 affinity: {}
 priorityClassName: ""
-# Empty: spread over zones and nodes where possible.
+# If empty, pods are spread across zones and nodes where possible.
 topologySpreadConstraints: []
 
 test:
@@ -256,6 +256,6 @@ test:
     tag: 8.11.1
     digest: ""
     pullPolicy: IfNotPresent
-  # A Secret with an API key that may lock names under helm-test/, where none is generated.
+  # A Secret with an API key that can lock names under helm-test/. Used if no key is generated.
   existingSecret: ""
   existingSecretKey: api-key
