@@ -70,10 +70,14 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
     private static void AddKeyHeaders(ApiDescription description, IdempotencyPolicy policy)
     {
         var headers = policy.Key is { } key
-            ? from placeholder in LockTemplate.Parse(key).Placeholders where placeholder.Source is "header" select placeholder.Path
+            ? LockTemplate.Parse(key).Placeholders
+                .Where(static placeholder => placeholder.Source is "header")
+                .Select(static placeholder => placeholder.Path)
             : [KeyHeader.Name];
         var parameters = description.ParameterDescriptions;
-        foreach (var name in headers.Except(parameters.Select(static parameter => parameter.Name), StringComparer.OrdinalIgnoreCase).ToList())
+        var describedNames = parameters.Select(static parameter => parameter.Name);
+        var missingHeaders = headers.Except(describedNames, StringComparer.OrdinalIgnoreCase).ToList();
+        foreach (var name in missingHeaders)
         {
             parameters.Add(new()
             {

@@ -55,7 +55,10 @@ public sealed class LockingOptions
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentNullException.ThrowIfNull(read);
-        return Values.TryAdd(name, read) ? this : throw new ArgumentException($"A value '{name}' already exists.", nameof(name));
+        if (!Values.TryAdd(name, read))
+            throw new ArgumentException($"A value '{name}' already exists.", nameof(name));
+
+        return this;
     }
 
     /// <summary>

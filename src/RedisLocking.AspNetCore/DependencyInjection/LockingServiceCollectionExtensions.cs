@@ -68,9 +68,11 @@ public static class LockingServiceCollectionExtensions
         services.AddSingleton<RequestLocker>();
         services.AddSingleton<FencedEndpoints>();
         services.AddSingleton<FencedRequests>();
-        services.AddHttpContextAccessor().AddSingleton<HttpCaller, CurrentHttpCaller>();
+        services.AddHttpContextAccessor();
+        services.AddSingleton<HttpCaller, CurrentHttpCaller>();
         ScopeIdentity.Add(services);
-        services.AddExceptionHandler<LockExceptionHandler>().AddSingleton<IDeveloperPageExceptionFilter, LockExceptionHandler>();
+        services.AddExceptionHandler<LockExceptionHandler>();
+        services.AddSingleton<IDeveloperPageExceptionFilter, LockExceptionHandler>();
         EndpointGuards.Add(services);
         ProblemPageFallback.Add(services);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IApiDescriptionProvider, LockedApiDescriptions>());

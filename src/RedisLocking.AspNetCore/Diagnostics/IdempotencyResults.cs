@@ -21,8 +21,10 @@ internal static class IdempotencyResults
     /// <summary>The request lost its lock while it ran, so its response was discarded.</summary>
     public const string Lost = "lost";
 
+    /// <summary>The request was rejected because its key or its body is missing or invalid.</summary>
     public const string Invalid = "invalid";
 
+    /// <summary>The request failed because the store was unavailable or the stored response couldn't be read.</summary>
     public const string Unavailable = "unavailable";
 
     /// <summary>The endpoint ran without a check for duplicates, because the store was unavailable.</summary>

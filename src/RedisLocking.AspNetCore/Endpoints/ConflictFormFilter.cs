@@ -15,6 +15,7 @@ internal sealed class ConflictFormFilter : IAsyncPageFilter, IOrderedFilter
     // Runs after the application's page filters, which might load data that the view requires.
     public int Order => int.MaxValue;
 
+    /// <summary>Throws unless the endpoint is a page that can be rendered without its lock.</summary>
     /// <exception cref="FormatException">The endpoint can't display a form without its lock.</exception>
     public static void ThrowIfUnsupported(Endpoint endpoint, LockedMethods methods)
     {
@@ -29,6 +30,7 @@ internal sealed class ConflictFormFilter : IAsyncPageFilter, IOrderedFilter
 
     public static bool IsShowing(HttpContext context) => context.Features.Get<LockRejectedContext>() is not null;
 
+    /// <summary>Renders the page of a rejected request, so that its form displays the conflict.</summary>
     /// <param name="rejection">The rejected request.</param>
     /// <param name="page">The delegate that runs the endpoint.</param>
     public static async Task ShowAsync(LockRejectedContext rejection, RequestDelegate page)

@@ -31,11 +31,13 @@ internal static class EffectiveAttribute<TOn, TOff>
         var settings = GetSettings(metadata);
         foreach (var member in metadata.SelectMany(GetMembers).Distinct())
         {
-            if (GetSettings(member.GetCustomAttributes(inherit: true)) is [var derived, var inherited]
-                && GetSettings(member.GetCustomAttributes(inherit: false)).Count < 2)
-            {
+            // A member that doesn't declare both settings itself has inherited the second one.
+            if (GetSettings(member.GetCustomAttributes(inherit: true)) is not [var derived, var inherited])
+                continue;
+
+            var declaresBoth = GetSettings(member.GetCustomAttributes(inherit: false)).Count >= 2;
+            if (!declaresBoth)
                 RemoveInherited(settings, derived.GetType(), inherited.GetType());
-            }
         }
 
         return settings[^1];
@@ -46,10 +48,12 @@ internal static class EffectiveAttribute<TOn, TOff>
     {
         for (var index = 1; index < settings.Count; index++)
         {
-            if (settings[index - 1].GetType() != derived || settings[index].GetType() != inherited || IsConvention(index - 1) || IsConvention(index))
-                continue;
-            settings.RemoveAt(index);
-            return;
+            var isMatchingPair = settings[index - 1].GetType() == derived && settings[index].GetType() == inherited;
+            if (isMatchingPair && !IsConvention(index - 1) && !IsConvention(index))
+            {
+                settings.RemoveAt(index);
+                return;
+            }
         }
 
         bool IsConvention(int index) => ReferenceEquals(settings[index], DisabledByConvention);

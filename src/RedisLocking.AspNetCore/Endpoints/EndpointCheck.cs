@@ -15,13 +15,23 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
 {
     private readonly List<IDisposable> _subscriptions = [];
 
-    /// <summary>Whether the application calls <c>UseLocking</c>. The endpoints are then checked even if the middleware isn't added automatically.</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether the application calls <c>UseLocking</c>. The endpoints are then checked even if the middleware isn't
+    /// added automatically.
+    /// </summary>
     public bool IsMiddlewareAdded { get; set; }
 
     /// <summary>Logs the errors of endpoints that change after startup.</summary>
-    public void Watch(IEnumerable<EndpointDataSource> sources) =>
-        _subscriptions.AddRange(sources.Select(source => ChangeToken.OnChange(source.GetChangeToken, LogErrors, source)));
+    public void Watch(IEnumerable<EndpointDataSource> sources)
+    {
+        foreach (var source in sources)
+        {
+            var subscription = ChangeToken.OnChange(source.GetChangeToken, LogErrors, source);
+            _subscriptions.Add(subscription);
+        }
+    }
 
+    /// <summary>Validates the locks of the endpoints.</summary>
     /// <exception cref="InvalidOperationException">The locks of some endpoints are invalid. The message lists these endpoints.</exception>
     public void ThrowIfInvalid(IReadOnlyList<Endpoint> endpoints)
     {
@@ -29,7 +39,11 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
             throw new InvalidOperationException(string.Join(Environment.NewLine, errors));
     }
 
-    public void Dispose() => _subscriptions.ForEach(static subscription => subscription.Dispose());
+    public void Dispose()
+    {
+        foreach (var subscription in _subscriptions)
+            subscription.Dispose();
+    }
 
     private void LogErrors(EndpointDataSource source)
     {
@@ -63,7 +77,8 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
 
     // If a lock name requires the body, a route that serves only GET never acquires the lock.
     private IEnumerable<string> FindGetOnlyRoutes(IEnumerable<Endpoint> endpoints) =>
-        endpoints.OfType<RouteEndpoint>().Where(endpoint => RouteSelection.IsSelected(endpoint) && locks.Find(endpoint) is { Locked.Methods: null })
+        endpoints.OfType<RouteEndpoint>()
+            .Where(endpoint => RouteSelection.IsSelected(endpoint) && locks.Find(endpoint) is { Locked.Methods: null })
             .GroupBy(static endpoint => RouteSelection.FormatRoute(endpoint.RoutePattern), StringComparer.OrdinalIgnoreCase)
             .Where(route => !route.Any(CanAcquireLock))
             .Select(static route =>

@@ -15,7 +15,7 @@ internal static class EndpointExtensions
 
     public static bool IsBlazorPage(this Endpoint endpoint) => endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is not null;
 
-    /// <summary>Adds a filter to a controller action or a Razor Page. Call it before the first request, because MVC then caches the filters.</summary>
+    /// <summary>Adds a filter to a controller action or a Razor Page. MVC caches the filters on the first request, so a later call has no effect.</summary>
     public static void AddFilter(this Endpoint endpoint, IFilterMetadata filter, int? scope = null)
     {
         if (endpoint.Metadata.GetMetadata<ActionDescriptor>() is { } action && !endpoint.HasFilter(filter))

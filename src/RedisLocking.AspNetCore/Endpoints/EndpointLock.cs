@@ -28,7 +28,7 @@ internal sealed class EndpointLock(
     /// <summary>Gets the name that identifies the endpoint in the warnings that are logged once per endpoint.</summary>
     public required string DisplayName { get; init; }
 
-    /// <summary>Whether the endpoint is a Blazor page, whose validation result isn't available.</summary>
+    /// <summary>Gets a value indicating whether the endpoint is a Blazor page, whose validation result isn't available.</summary>
     public bool IsBlazorPage { get; init; }
 
     /// <summary>Returns true the first time that it's called for a placeholder, so that a missing value is logged only once.</summary>

@@ -78,11 +78,23 @@ internal sealed class EndpointLocks
             + "set WhenValueIsMissing in [Locked]: Reject returns 400 for a request without it, and Proceed runs such a request without the lock.");
     }
 
-    private (LockPolicies Policies, string Name) GetPolicies(Endpoint endpoint, LockedAttribute locked) =>
-        endpoint.Metadata.GetOrderedMetadata<InlinePolicy>().LastOrDefault(inline => inline.Locked == locked) is { } inlinePolicy
-            ? (new LockPolicies { Default = inlinePolicy.Policy, AcceptAnyValue = _policies.Value.AcceptAnyValue }, "own")
-            : (_policies.Value, locked.Policy ?? "default");
+    // The name is the value of the policy tag in metrics and logs.
+    private (LockPolicies Policies, string Name) GetPolicies(Endpoint endpoint, LockedAttribute locked)
+    {
+        var inlinePolicy = endpoint.Metadata.GetOrderedMetadata<InlinePolicy>().LastOrDefault(inline => inline.Locked == locked);
+        if (inlinePolicy is null)
+            return (_policies.Value, locked.Policy ?? "default");
+
+        var policies = new LockPolicies { Default = inlinePolicy.Policy, AcceptAnyValue = _policies.Value.AcceptAnyValue };
+        return (policies, "own");
+    }
 
     /// <summary>Gets the raw route pattern, or the display name if the endpoint has no route.</summary>
-    public static string GetRawRoute(Endpoint endpoint) => (endpoint as RouteEndpoint)?.RoutePattern.RawText ?? endpoint.DisplayName ?? "";
+    public static string GetRawRoute(Endpoint endpoint)
+    {
+        if (endpoint is RouteEndpoint { RoutePattern.RawText: { } pattern })
+            return pattern;
+
+        return endpoint.DisplayName ?? "";
+    }
 }

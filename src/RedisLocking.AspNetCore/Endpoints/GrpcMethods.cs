@@ -15,8 +15,11 @@ internal static class GrpcMethods
     public static MemberInfo[] GetMembers(object metadata)
     {
         var type = Type.GetType(MetadataTypeName + ", Grpc.AspNetCore.Server");
-        if (type?.GetProperty("ServiceType")?.GetValue(metadata) is not Type service || type.GetProperty("Method")?.GetValue(metadata) is not { } call)
+        if (type?.GetProperty("ServiceType")?.GetValue(metadata) is not Type service)
             return [];
+        if (type.GetProperty("Method")?.GetValue(metadata) is not { } call)
+            return [];
+
         var name = Type.GetType("Grpc.Core.IMethod, Grpc.Core.Api")?.GetProperty("Name")?.GetValue(call) as string;
         return [service, .. service.GetMethods().Where(method => method.Name == name)];
     }

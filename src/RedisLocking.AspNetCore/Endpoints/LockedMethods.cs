@@ -19,6 +19,7 @@ internal sealed class LockedMethods
     private static readonly LockedMethods OnlyGet = new([Get], areLocked: true);
     private static readonly LockedMethods AllButGet = new([Get], areLocked: false);
 
+    // If _areLocked is true, only these methods acquire the lock. Otherwise, all other methods do.
     private readonly string[] _methods;
     private readonly bool _areLocked;
 
@@ -28,6 +29,7 @@ internal sealed class LockedMethods
         _areLocked = areLocked;
     }
 
+    /// <summary>Determines the locked methods from the attribute or, if it lists none, from the kind of endpoint.</summary>
     /// <exception cref="FormatException">The attribute lists no method, an unknown method, or GET for a lock name that requires a form.</exception>
     public static LockedMethods Create(Endpoint endpoint, LockedAttribute locked, LockNameReader names)
     {

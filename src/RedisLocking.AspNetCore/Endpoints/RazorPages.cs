@@ -19,7 +19,10 @@ internal sealed class RazorPages(PageLoader? loader)
 
         // A page that isn't compiled yet, for example during development, is validated on its first request.
         var loading = loader.LoadAsync(page, endpoint.Metadata);
-        return loading.IsCompletedSuccessfully ? loading.Result.Endpoint ?? endpoint : endpoint;
+        if (!loading.IsCompletedSuccessfully)
+            return endpoint;
+
+        return loading.Result.Endpoint ?? endpoint;
     }
 
     /// <summary>Finds lock attributes on handler methods. They have no effect there, because the handler is selected after all middleware has run.</summary>

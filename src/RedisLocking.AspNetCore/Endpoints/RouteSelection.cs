@@ -31,7 +31,8 @@ internal sealed class RouteSelection(IEndpointConventionBuilder innerBuilder, IE
     public static string FormatRoute(RoutePattern route)
     {
         var segments = route.PathSegments.Where(static segment => segment.Parts is not [RoutePatternParameterPart { IsOptional: true }]);
-        return $"/{string.Join('/', segments.Select(segment => string.Concat(segment.Parts.Select(FormatPart))))}";
+        var formattedSegments = segments.Select(segment => string.Concat(segment.Parts.Select(FormatPart)));
+        return $"/{string.Join('/', formattedSegments)}";
 
         string FormatPart(RoutePatternPart part) => part switch
         {
@@ -59,7 +60,8 @@ internal sealed class RouteSelection(IEndpointConventionBuilder innerBuilder, IE
             ApplicationServices = services,
             DisplayName = endpoint.DisplayName,
         };
-        _conventions.ForEach(convention => convention(builder));
+        foreach (var convention in _conventions)
+            convention(builder);
         return endpoint.With(builder.Build().RequestDelegate, [.. builder.Metadata]);
     }
 

@@ -10,6 +10,7 @@ namespace RedisLocking.AspNetCore.Endpoints;
 /// </summary>
 internal static class UnregisteredConvention
 {
+    /// <summary>Adds a convention that fails the endpoint's requests if nothing enforces the attribute.</summary>
     /// <param name="builder">The endpoint or group.</param>
     /// <param name="name">The name of the attribute.</param>
     /// <param name="findEffective">Returns the attribute that applies, or null if the endpoint disables it.</param>
@@ -23,7 +24,8 @@ internal static class UnregisteredConvention
             var isAllowed = false;
             endpoint.RequestDelegate = context =>
             {
-                if (!isAllowed && !IsGuarded(context.RequestServices) && findEffective([.. endpoint.Metadata]) is not null)
+                var isUnprotected = !isAllowed && !IsGuarded(context.RequestServices) && findEffective([.. endpoint.Metadata]) is not null;
+                if (isUnprotected)
                     AttributeWithoutReader.ThrowIfUnhandled(context.RequestServices, AttributeWithoutReader.OnEndpoint(name, endpoint.DisplayName));
                 isAllowed = true;
                 return run(context);

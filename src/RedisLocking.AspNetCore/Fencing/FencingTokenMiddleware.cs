@@ -21,7 +21,8 @@ internal sealed class FencingTokenMiddleware(RequestDelegate next, IFencingToken
 
         // A hash or an escaped name contains no slash, so it never equals a path.
         var resource = resources.Count == 1 ? resources[0]! : (context.Request.PathBase + context.Request.Path).ToUriComponent();
-        if (!await store.TryAdvanceAsync(resource, token, context.RequestAborted).ConfigureAwait(false))
+        var isAccepted = await store.TryAdvanceAsync(resource, token, context.RequestAborted).ConfigureAwait(false);
+        if (!isAccepted)
         {
             await FencingResponses.WriteStaleTokenAsync(context).ConfigureAwait(false);
             return;

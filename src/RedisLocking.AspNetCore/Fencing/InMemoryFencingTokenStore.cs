@@ -16,10 +16,10 @@ internal sealed class InMemoryFencingTokenStore(int capacity = InMemoryFencingTo
     public ValueTask<bool> TryAdvanceAsync(string resource, FencingToken token, CancellationToken cancellationToken)
     {
         lock (_gate)
-            return ValueTask.FromResult(TryAdvance(resource, token));
+            return ValueTask.FromResult(TryAdvance_NeedsGate(resource, token));
     }
 
-    private bool TryAdvance(string resource, FencingToken token)
+    private bool TryAdvance_NeedsGate(string resource, FencingToken token)
     {
         var isStale = _highestTokens.TryGetValue(resource, out var seen) ? token < seen : token <= _highestEvictedToken;
         if (isStale)
@@ -27,11 +27,11 @@ internal sealed class InMemoryFencingTokenStore(int capacity = InMemoryFencingTo
 
         _highestTokens[resource] = token;
         if (_highestTokens.Count > capacity)
-            EvictOlderHalf();
+            EvictOlderHalf_NeedsGate();
         return true;
     }
 
-    private void EvictOlderHalf()
+    private void EvictOlderHalf_NeedsGate()
     {
         _highestEvictedToken = _highestTokens.Values.Order().ElementAt(_highestTokens.Count / 2);
         foreach (var (resource, token) in _highestTokens)

@@ -12,6 +12,10 @@ namespace RedisLocking.AspNetCore.Frameworks;
 /// <summary>The MVC filter that checks the bound arguments of a locked action or Razor Page, and acquires any lock that's still missing.</summary>
 internal sealed class ActionArgumentsFilter(int order) : IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
 {
+    // The filters that run last have the same order, so their scopes sort them: this filter, the conflict form, and then the start of the handler.
+    private static readonly int LastCheckScope = FilterScope.Last - 2;
+    private static readonly int ConflictFormScope = FilterScope.Last - 1;
+
     // The first instance ensures that the application's filters run under the correct lock. The last one detects arguments that they change.
     private static readonly ActionArgumentsFilter First = new(int.MinValue);
     private static readonly ActionArgumentsFilter Last = new(int.MaxValue);
@@ -24,11 +28,11 @@ internal sealed class ActionArgumentsFilter(int order) : IAsyncActionFilter, IAs
         if (EffectiveLock.Find(endpoint.Metadata) is { } locked)
         {
             endpoint.AddFilter(First, FilterScope.First);
-            endpoint.AddFilter(Last, FilterScope.Last - 2);
+            endpoint.AddFilter(Last, LastCheckScope);
             endpoint.AddFilter(AmbientStateFilter.Instance, FilterScope.First);
             AppliedRequestLimitFilter.AddTo(endpoint);
             if (locked.ShowConflictInForm)
-                endpoint.AddFilter(ConflictFormFilter.Filter, FilterScope.Last - 1);
+                endpoint.AddFilter(ConflictFormFilter.Filter, ConflictFormScope);
         }
 
         if (IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is not null)

@@ -25,7 +25,8 @@ internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedA
             var isReleased = await lease.ReleaseAsync().ConfigureAwait(false);
             var elapsed = time.GetElapsedTime(startedAt);
             var (status, description) = isReleased ? Evaluate(elapsed) : (context.Registration.FailureStatus, "A lock was lost as soon as it was acquired.");
-            if (await ProviderFeatures.From(locks).GetWarningAsync(cancellationToken).ConfigureAwait(false) is { } warning)
+            var warning = await ProviderFeatures.From(locks).GetWarningAsync(cancellationToken).ConfigureAwait(false);
+            if (warning is not null)
                 description += $" Warning: {warning}";
             return new HealthCheckResult(status, description, data: CreateData(acquire, release: elapsed - acquire));
         }

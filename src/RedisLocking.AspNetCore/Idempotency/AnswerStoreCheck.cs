@@ -12,6 +12,10 @@ internal sealed class AnswerStoreCheck(
 {
     private static readonly byte[] MarkerVersion = [1];
 
+    // The store can't delete a record, so an obsolete marker is renewed with a lifetime that makes it expire almost immediately.
+    private static readonly TimeSpan ObsoleteMarkerLifetime = TimeSpan.FromSeconds(1);
+
+    /// <summary>Checks the registered stores, and starts to compare the active store with the one that the previous startup used.</summary>
     /// <param name="application">The name that separates this application's stored responses from other applications' responses.</param>
     public void Run(string application)
     {
@@ -26,7 +30,13 @@ internal sealed class AnswerStoreCheck(
             logger.StoreNotRegistered(unusedStoreType.Name);
 
         // Run in the background so that startup doesn't wait for Redis.
-        _ = Task.Run(() => CompareWithPreviousStartupAsync(new LockName($"idempotency:{new RecordKey($"elsewhere {application}").RecordName}")));
+        _ = Task.Run(() => CompareWithPreviousStartupAsync(GetMarkerName(application)));
+    }
+
+    private static LockName GetMarkerName(string application)
+    {
+        var key = new RecordKey($"elsewhere {application}");
+        return new LockName($"idempotency:{key.RecordName}");
     }
 
     // An application that stores its responses outside Redis leaves a marker in Redis. The marker reveals that the store was later removed, when the
@@ -39,13 +49,17 @@ internal sealed class AnswerStoreCheck(
                 return;
 
             var usesExternalStore = !IsBuiltInStore(services.GetRequiredService<IAnswerStore>());
-            if (!usesExternalStore && await redis.FindAsync(marker).ConfigureAwait(false) is null)
-                return;
             if (!usesExternalStore)
+            {
+                var previousMarker = await redis.FindAsync(marker).ConfigureAwait(false);
+                if (previousMarker is null)
+                    return;
+
                 logger.PreviousStoreRemoved();
+            }
 
             var token = new FencingToken((time ?? TimeProvider.System).GetUtcNow().ToUnixTimeMilliseconds());
-            var keepFor = usesExternalStore ? IdempotencyPolicy.MaxKeepFor : TimeSpan.FromSeconds(1);
+            var keepFor = usesExternalStore ? IdempotencyPolicy.MaxKeepFor : ObsoleteMarkerLifetime;
             await redis.BeginAsync(marker, token, MarkerVersion, keepFor).ConfigureAwait(false);
         }
         catch (Exception failure)

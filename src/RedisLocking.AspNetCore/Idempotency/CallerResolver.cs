@@ -11,6 +11,7 @@ internal sealed class CallerResolver(IOptions<IdempotencyOptions> options)
 
     private readonly Func<HttpContext, string>? _customResolver = options.Value.Caller;
 
+    /// <summary>Returns the string that identifies the caller. By default, all anonymous callers have the same one.</summary>
     /// <exception cref="InvalidOperationException">The user is authenticated, but has neither an ID nor a name.</exception>
     public string Resolve(HttpContext context)
     {

@@ -21,7 +21,10 @@ internal static class ContentCodings
 
         // According to RFC 9110, a request without the header accepts every encoding. Few such clients can decompress, so prefer the decoded
         // response.
-        return Decode(response) ?? (request.Headers.ContainsKey(HeaderNames.AcceptEncoding) ? null : response);
+        if (Decode(response) is { } decoded)
+            return decoded;
+
+        return request.Headers.ContainsKey(HeaderNames.AcceptEncoding) ? null : response;
     }
 
     /// <summary>Returns the decoded response, or null if its encoding is unknown or its body is invalid.</summary>

@@ -26,8 +26,13 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
         // Reject an invalid antiforgery token here. The endpoint would also reject it, but only after the AtMostOnce record is written, which can't
         // be undone.
         if (PendingResponse.Find(context) is { Policy.AtMostOnce: true } && HasInvalidAntiforgeryToken(context))
+        {
             context.Response.StatusCode = StatusCodes.Status400BadRequest;
-        else if (await BeginAsync(context).ConfigureAwait(false))
+            return;
+        }
+
+        var canStart = await BeginAsync(context).ConfigureAwait(false);
+        if (canStart)
             await run(context).ConfigureAwait(false);
     };
 
@@ -59,13 +64,18 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
 
     public async Task OnPageHandlerExecutionAsync(PageHandlerExecutingContext context, PageHandlerExecutionDelegate next)
     {
-        if (await BeginAsync(context.HttpContext).ConfigureAwait(false))
-            PartialResponseGuard.OnHandlerCompleted(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
+        var canStart = await BeginAsync(context.HttpContext).ConfigureAwait(false);
+        if (!canStart)
+            return;
+
+        var executed = await next().ConfigureAwait(false);
+        PartialResponseGuard.OnHandlerCompleted(context.HttpContext, executed.Exception);
     }
 
-    private static async Task AwaitAndRunActionAsync(ValueTask<bool> canStart, HttpContext context, ActionExecutionDelegate next)
+    private static async Task AwaitAndRunActionAsync(ValueTask<bool> pendingStart, HttpContext context, ActionExecutionDelegate next)
     {
-        if (await canStart.ConfigureAwait(false))
+        var canStart = await pendingStart.ConfigureAwait(false);
+        if (canStart)
             await ReportCompletionAsync(context, next()).ConfigureAwait(false);
     }
 

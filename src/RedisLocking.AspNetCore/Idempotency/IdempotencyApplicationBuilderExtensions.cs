@@ -38,12 +38,21 @@ public static class IdempotencyApplicationBuilderExtensions
                 idempotent.Check(endpoints.Endpoints);
 
             // Startup must not wait for an application-managed Redis client. If it isn't ready, the first idempotent request creates the middleware.
-            RequestDelegate? created = null;
-            ProviderCreation.IfReady(services, () => created = Create());
-            return created ?? (context => context.GetEndpoint() is { } endpoint && idempotent.Find(endpoint) is not null
-                ? (created ??= Create())(context) : next(context));
+            RequestDelegate? middleware = null;
+            ProviderCreation.IfReady(services, () => middleware = CreateMiddleware());
+            return middleware ?? InvokeLazilyAsync;
 
-            RequestDelegate Create() => ActivatorUtilities.CreateInstance<IdempotencyMiddleware>(services, next).InvokeAsync;
+            Task InvokeLazilyAsync(HttpContext context)
+            {
+                var isIdempotent = context.GetEndpoint() is { } endpoint && idempotent.Find(endpoint) is not null;
+                if (!isIdempotent)
+                    return next(context);
+
+                middleware ??= CreateMiddleware();
+                return middleware(context);
+            }
+
+            RequestDelegate CreateMiddleware() => ActivatorUtilities.CreateInstance<IdempotencyMiddleware>(services, next).InvokeAsync;
         });
     }
 

@@ -6,5 +6,5 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal sealed record IdempotencyFeature(string? Caller, PendingResponse? Response)
 {
     /// <summary>The instance for requests that run as if the endpoint weren't idempotent.</summary>
-    public static readonly IdempotencyFeature WithoutKey = new(null, null);
+    public static readonly IdempotencyFeature WithoutKey = new(Caller: null, Response: null);
 }

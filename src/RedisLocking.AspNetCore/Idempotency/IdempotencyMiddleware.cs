@@ -32,7 +32,7 @@ internal sealed class IdempotencyMiddleware(
     /// </summary>
     public bool IsInnermost { get; set; }
 
-    // For other endpoints, this costs two lookups and no async state machine.
+    // A request to an endpoint that isn't idempotent costs two lookups and no async state machine.
     public Task InvokeAsync(HttpContext context) => context.GetEndpoint() is { } endpoint ? RunAsync(context, endpoint) : next(context);
 
     public Task RunAsync(HttpContext context, Endpoint endpoint)
@@ -58,8 +58,12 @@ internal sealed class IdempotencyMiddleware(
 
     private async Task InvokeIdempotentAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
-        if (context.Features.Get<ILockLeaseFeature>()?.Lease is not null && endpoint.LockedBeforeReplay.TrySet())
-            logger.LockedBeforeReplay(endpoint.Tags.Route);
+        var holdsEndpointLock = context.Features.Get<ILockLeaseFeature>()?.Lease is not null;
+        if (holdsEndpointLock)
+        {
+            if (endpoint.LockedBeforeReplay.TrySet())
+                logger.LockedBeforeReplay(endpoint.Tags.Route);
+        }
 
         IdempotentRequest? request;
         try
@@ -88,16 +92,20 @@ internal sealed class IdempotencyMiddleware(
         }
     }
 
-    // Log a warning if such a request succeeds, because with an incorrect placeholder, no request would ever have a key.
+    // Runs a request that lacks its optional key. Its success is logged, because with an incorrect placeholder, no request would ever have a key.
     private async Task RunWithoutValueAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
         await RunWithoutKeyAsync(context).ConfigureAwait(false);
         if (context.Response.StatusCode >= StatusCodes.Status400BadRequest)
             return;
 
-        if (endpoint.HeaderNeverSent?.TrySet() is true)
+        var isFirstWithoutHeader = endpoint.HeaderNeverSent?.TrySet() is true;
+        if (isFirstWithoutHeader)
             logger.SucceededWithoutHeader(endpoint.Tags.Route);
-        if (endpoint.Key is { } key && key.CouldBeIn(context.Request) && key.NeverFound.TrySet())
+
+        if (endpoint.Key is not { } key || !key.CouldBeIn(context.Request))
+            return;
+        if (key.NeverFound.TrySet())
             logger.SucceededWithoutKey(endpoint.Tags.Route, string.Join(", ", key.Reader.Values.Select(static value => value.Placeholder)));
     }
 
@@ -165,11 +173,15 @@ internal sealed class IdempotencyMiddleware(
         var mutex = locks.Mutex(request.Shared.Name, endpoint.Policy.Lock.Lease);
         var (lease, found) = await records.TryAcquireAsync(mutex, endpoint.Policy.Wait, cancellationToken).ConfigureAwait(false);
         if (lease is null)
-            return (null, await records.FindAsync(found, cancellationToken).ConfigureAwait(false));
+        {
+            var verdict = await records.FindAsync(found, cancellationToken).ConfigureAwait(false);
+            return (Lease: null, verdict);
+        }
 
         try
         {
-            return (lease, await records.BeginAsync(lease.FencingToken, found, cancellationToken).ConfigureAwait(false));
+            var verdict = await records.BeginAsync(lease.FencingToken, found, cancellationToken).ConfigureAwait(false);
+            return (lease, verdict);
         }
         catch
         {
@@ -182,12 +194,15 @@ internal sealed class IdempotencyMiddleware(
     private Task RespondAsync(HttpContext context, IdempotentEndpoint endpoint, Verdict verdict)
     {
         var replay = verdict is Verdict.Replay { Response: { Body: not null } stored } ? ContentCodings.ForClient(stored, context.Request) : null;
-        metrics.CountIdempotent(endpoint.Tags, verdict switch
+        var result = verdict switch
         {
             Verdict.Reused => IdempotencyResults.Reused,
             Verdict.Busy => IdempotencyResults.Conflict,
-            _ => replay is null ? IdempotencyResults.Gone : IdempotencyResults.Replayed,
-        });
+            _ when replay is null => IdempotencyResults.Gone,
+            _ => IdempotencyResults.Replayed,
+        };
+        metrics.CountIdempotent(endpoint.Tags, result);
+
         return verdict switch
         {
             _ when replay is not null => ReplayAsync(context, replay),
@@ -223,8 +238,13 @@ internal sealed class IdempotencyMiddleware(
     {
         metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Invalid);
         logger.RejectedInvalid(endpoint.Tags.Route, unusable.StatusCode, unusable.Message);
-        if (unusable.StatusCode is StatusCodes.Status413PayloadTooLarge && endpoint.Key is { IsInForm: true } && endpoint.LargeForm.TrySet())
-            logger.FormTooLarge(endpoint.Tags.Route, endpoint.Policy.MaxRequestBytes);
+        var isFormTooLarge = unusable.StatusCode is StatusCodes.Status413PayloadTooLarge && endpoint.Key is { IsInForm: true };
+        if (isFormTooLarge)
+        {
+            if (endpoint.LargeForm.TrySet())
+                logger.FormTooLarge(endpoint.Tags.Route, endpoint.Policy.MaxRequestBytes);
+        }
+
         return rejections.InvalidAsync(context, unusable, reason);
     }
 }

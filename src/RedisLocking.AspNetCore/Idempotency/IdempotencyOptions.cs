@@ -49,19 +49,24 @@ public sealed class IdempotencyOptions
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentNullException.ThrowIfNull(policy);
-        return _policies.TryAdd(name, policy) ? this : throw new ArgumentException($"An idempotency policy '{name}' already exists.", nameof(name));
+        if (!_policies.TryAdd(name, policy))
+            throw new ArgumentException($"An idempotency policy '{name}' already exists.", nameof(name));
+
+        return this;
     }
 
+    /// <summary>Returns the policy that the attribute refers to, with the attribute's settings applied.</summary>
     /// <exception cref="ArgumentException">There is no policy with this name, or a value of the attribute is out of range.</exception>
     internal IdempotencyPolicy GetPolicy(IdempotentAttribute attribute)
     {
         var policy = attribute.Policy is null ? DefaultPolicy : GetNamedPolicy(attribute.Policy);
-        if (attribute.ExplicitWait is < -1)
+        if (attribute.ExplicitWait is < Timeout.Infinite)
         {
             throw new ArgumentException(
                 $"{nameof(IdempotentAttribute.WaitMilliseconds)} of [Idempotent] must be 0 or more, "
                 + $"or -1 to wait until the first request completes; it is {attribute.ExplicitWait}.");
         }
+
         return policy with
         {
             Key = attribute.Key ?? policy.Key,

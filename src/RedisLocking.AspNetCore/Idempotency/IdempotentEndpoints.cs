@@ -66,13 +66,13 @@ internal sealed class IdempotentEndpoints
     public void Check(IEnumerable<Endpoint> endpoints)
     {
         var errors = new List<string>();
-        var hasAny = false;
+        var hasIdempotentEndpoint = false;
         foreach (var endpoint in endpoints.Select(_pages.Load))
         {
             errors.AddRange(FindPageHandlerErrors(endpoint));
             try
             {
-                hasAny |= Find(endpoint) is not null;
+                hasIdempotentEndpoint |= Find(endpoint) is not null;
             }
             catch (InvalidOperationException error)
             {
@@ -83,7 +83,9 @@ internal sealed class IdempotentEndpoints
         if (errors.Count > 0)
             throw new InvalidOperationException(string.Join(Environment.NewLine, errors));
 
-        if (hasAny && _storesChecked.TrySet())
+        if (!hasIdempotentEndpoint)
+            return;
+        if (_storesChecked.TrySet())
             _stores.Run(Application);
     }
 
@@ -97,7 +99,9 @@ internal sealed class IdempotentEndpoints
 
         try
         {
-            var name = FindInlinePolicy(endpoint.Metadata, idempotent) is not null ? "own" : idempotent.Policy ?? "default";
+            var hasInlinePolicy = FindInlinePolicy(endpoint.Metadata, idempotent) is not null;
+            var configuredName = idempotent.Policy ?? "default";
+            var name = hasInlinePolicy ? "own" : configuredName;
             var policy = GetPolicy(endpoint.Metadata, idempotent, _options.Value);
             if (policy is { AtMostOnce: true, WhenUnavailable: WhenUnavailable.Proceed })
             {
@@ -140,6 +144,6 @@ internal sealed class IdempotentEndpoints
     /// </summary>
     private static IEnumerable<string> FindPageHandlerErrors(Endpoint endpoint) =>
         RazorPages.DescribeHandlersWith(endpoint, typeof(IdempotentAttribute), typeof(DisableIdempotencyAttribute)).Select(handler =>
-            $"{handler} cannot be [Idempotent] by itself, and cannot disable the idempotency of the page. "
+            $"{handler} cannot be [Idempotent] individually, and cannot disable the idempotency of the page. "
             + "Put [Idempotent] on the page model. A GET needs no key.");
 }

@@ -50,8 +50,11 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         });
         metrics.CountIdempotent(tags, delivery.Result);
         Log(delivery.Problem, pending, tags);
-        if (delivery.IsStoredAfterCommit && endpoint.ResponseStoredAfterCommit.TrySet())
-            logger.ResponseOutsideTransaction(tags.Route, request.CommittedMessage!.Name);
+        if (delivery.IsStoredAfterCommit)
+        {
+            if (endpoint.ResponseStoredAfterCommit.TrySet())
+                logger.ResponseOutsideTransaction(tags.Route, request.CommittedMessage!.Name);
+        }
 
         // Release the key's lock last, so that a retry doesn't conflict with a lock that this request still holds.
         await innerRelease.Completion.ConfigureAwait(false);
@@ -105,10 +108,15 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         try
         {
             var canceledBeforeStart = false;
-            context.Response.OnStarting(() => Task.FromResult(canceledBeforeStart = lifetime.WasCanceled));
+            context.Response.OnStarting(() =>
+            {
+                canceledBeforeStart = lifetime.WasCanceled;
+                return Task.CompletedTask;
+            });
             context.Features.Set(new IdempotencyFeature(pending.Caller, pending));
             await request.RunAsync(() => next(context)).ConfigureAwait(false);
-            if (pending.State.IsSuppressed || (lifetime.IsLost && !pending.State.IsCommitted))
+            var isLostBeforeCommit = lifetime.IsLost && !pending.State.IsCommitted;
+            if (pending.State.IsSuppressed || isLostBeforeCommit)
                 return null;
             if (lifetime.IsAborted)
                 return lifetime is { IsAbortedByTimeout: true, IsLost: false } ? captured.WithoutBody : null;
@@ -176,7 +184,8 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
     {
         try
         {
-            return await pending.StoreAsync(response).ConfigureAwait(false) ? StoreReply.Stored : StoreReply.Rejected;
+            var isStored = await pending.StoreAsync(response).ConfigureAwait(false);
+            return isStored ? StoreReply.Stored : StoreReply.Rejected;
         }
         catch (LockUnavailableException failure)
         {

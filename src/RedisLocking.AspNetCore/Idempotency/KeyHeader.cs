@@ -19,9 +19,14 @@ internal static class KeyHeader
     /// <summary>Returns the key, or null unless the request has exactly one valid key.</summary>
     public static string? Find(HttpRequest request)
     {
-        // The draft defines the value as a quoted string (RFC 9651). Many clients omit the quotes, so both forms identify the same key.
         var values = request.Headers[Name];
-        var key = values.ToString() is ['"', .., '"'] quoted ? quoted[1..^1] : values.ToString();
-        return values.Count == 1 && key.Length is > 0 and <= MaxLength && !key.AsSpan().ContainsAnyExceptInRange('!', '~') ? key : null;
+        if (values.Count != 1)
+            return null;
+
+        // The draft defines the value as a quoted string (RFC 9651). Many clients omit the quotes, so both forms identify the same key.
+        var value = values.ToString();
+        var key = value is ['"', .., '"'] ? value[1..^1] : value;
+        var isValid = key.Length is > 0 and <= MaxLength && !key.AsSpan().ContainsAnyExceptInRange('!', '~');
+        return isValid ? key : null;
     }
 }

@@ -28,6 +28,8 @@ internal sealed class KeyTemplate
     /// <summary>Gets the one-time warning that no request has included the optional key.</summary>
     public OnceFlag NeverFound { get; } = new();
 
+    private bool ToleratesUnreadableForm => IgnoresUnreadableForms && IsInForm && !_isRequired;
+
     public bool CouldBeIn(HttpRequest request) => !IsInForm || FormBody.IsForm(request);
 
     /// <summary>Returns the key, or null if the request has no key and doesn't require one.</summary>
@@ -40,9 +42,10 @@ internal sealed class KeyTemplate
         RequestNames names;
         try
         {
-            names = CreateNames(await Reader.ReadAsync(context, maxBodyBytes).ConfigureAwait(false));
+            var values = await Reader.ReadAsync(context, maxBodyBytes).ConfigureAwait(false);
+            names = CreateNames(values);
         }
-        catch (Exception failure) when (failure is InvalidRequestException or BadHttpRequestException && IgnoresUnreadableForms && IsInForm && !_isRequired)
+        catch (Exception failure) when (failure is InvalidRequestException or BadHttpRequestException && ToleratesUnreadableForm)
         {
             return null; // The application can't read the form either, and returns its own error.
         }

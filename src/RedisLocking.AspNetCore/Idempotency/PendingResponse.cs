@@ -48,6 +48,7 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
     /// </remarks>
     public ValueTask<bool> BeginTransactionAsync() => policy.AtMostOnce ? BeginHandlerAsync() : new(!State.IsSuppressed);
 
+    /// <summary>Prevents the response from being sent or stored.</summary>
     /// <param name="outage">The store failure, or null if a newer request has started or a lock was lost.</param>
     public void Suppress(LockUnavailableException? outage)
     {
@@ -127,9 +128,12 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
         }
     }
 
-    private AnswerToKeep CreateRecord(StoredResponse response) =>
-        record.CreateRecord(
-            response.WithoutHeaders(policy.GetExcludedHeaders(request.IsScopedToBrowser)) with { Origin = request.Origin }, lease.FencingToken, policy.KeepFor);
+    private AnswerToKeep CreateRecord(StoredResponse response)
+    {
+        var excludedHeaders = policy.GetExcludedHeaders(request.IsScopedToBrowser);
+        var storedResponse = response.WithoutHeaders(excludedHeaders) with { Origin = request.Origin };
+        return record.CreateRecord(storedResponse, lease.FencingToken, policy.KeepFor);
+    }
 
     private sealed class CapturedResult(StoredResponse response, ReadOnlyMemory<byte> body) : IResult
     {

@@ -19,8 +19,9 @@ public static class VersionedResults
         {
             httpContext.Response.GetTypedHeaders().ETag = ETags.FromVersion(version);
             var method = httpContext.Request.Method;
-            var isKnown = (HttpMethods.IsGet(method) || HttpMethods.IsHead(method)) && ETags.MatchesIfNoneMatch(httpContext.Request, version);
-            return (isKnown ? TypedResults.StatusCode(StatusCodes.Status304NotModified) : value).ExecuteAsync(httpContext);
+            var isNotModified = (HttpMethods.IsGet(method) || HttpMethods.IsHead(method)) && ETags.MatchesIfNoneMatch(httpContext.Request, version);
+            var result = isNotModified ? TypedResults.StatusCode(StatusCodes.Status304NotModified) : value;
+            return result.ExecuteAsync(httpContext);
         }
     }
 }

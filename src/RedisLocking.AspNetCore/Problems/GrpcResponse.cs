@@ -23,7 +23,7 @@ internal static class GrpcResponse
 
         // The equivalent of Retry-After. A client with a retry policy waits for this time.
         if (int.TryParse(response.Headers.RetryAfter, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds))
-            response.Headers["grpc-retry-pushback-ms"] = (seconds * 1000L).ToString(CultureInfo.InvariantCulture);
+            response.Headers["grpc-retry-pushback-ms"] = (seconds * TimeSpan.MillisecondsPerSecond).ToString(CultureInfo.InvariantCulture);
     }
 
     // The message format suffix (+proto) is omitted, because the response has no message.

@@ -15,9 +15,11 @@ internal static class ProblemPage
     public static bool PrefersHtml(HttpRequest request)
     {
         var accepted = request.GetTypedHeaders().Accept;
-        var html = GetQuality(accepted, static type => type.MediaType.Equals("text/html", StringComparison.OrdinalIgnoreCase));
-        return html > 0 && html > GetQuality(accepted, static type =>
-            type.SubType.Equals("json", StringComparison.OrdinalIgnoreCase) || type.Suffix.Equals("json", StringComparison.OrdinalIgnoreCase));
+        var htmlQuality = GetQuality(accepted, static type => type.MediaType.Equals("text/html", StringComparison.OrdinalIgnoreCase));
+        return htmlQuality > 0 && htmlQuality > GetQuality(accepted, IsJson);
+
+        static bool IsJson(MediaTypeHeaderValue type) =>
+            type.SubType.Equals("json", StringComparison.OrdinalIgnoreCase) || type.Suffix.Equals("json", StringComparison.OrdinalIgnoreCase);
     }
 
     /// <summary>Writes the built-in page, or leaves the body empty so that the application's status code pages are shown.</summary>
@@ -46,10 +48,19 @@ internal static class ProblemPage
 
     // The Blazor project template shows its "Not Found" page for every status code, which would be misleading here. The path that the status code
     // pages middleware uses isn't accessible, so check for an endpoint with that route.
-    private static bool HasNotFoundPage(HttpContext context) =>
-        context.RequestServices.GetService<EndpointDataSource>()?.Endpoints.OfType<RouteEndpoint>()
-            .Any(static endpoint => endpoint.RoutePattern.RawText?.Trim('/').ToUpperInvariant() is "NOT-FOUND" or "NOTFOUND") is true;
+    private static bool HasNotFoundPage(HttpContext context)
+    {
+        if (context.RequestServices.GetService<EndpointDataSource>() is not { } source)
+            return false;
+
+        return source.Endpoints
+            .OfType<RouteEndpoint>()
+            .Any(static endpoint => endpoint.RoutePattern.RawText?.Trim('/').ToUpperInvariant() is "NOT-FOUND" or "NOTFOUND");
+    }
 
     private static double GetQuality(IList<MediaTypeHeaderValue> accepted, Func<MediaTypeHeaderValue, bool> predicate) =>
-        accepted.Where(predicate).Select(type => type.Quality ?? 1).DefaultIfEmpty().Max();
+        accepted.Where(predicate)
+            .Select(static type => type.Quality ?? 1)
+            .DefaultIfEmpty()
+            .Max();
 }

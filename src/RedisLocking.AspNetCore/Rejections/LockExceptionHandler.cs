@@ -28,7 +28,8 @@ internal sealed class LockExceptionHandler(LockRejections rejections, ILogger<Lo
 
     public async Task HandleExceptionAsync(ErrorContext errorContext, Func<ErrorContext, Task> next)
     {
-        if (!await TryHandleAsync(errorContext.HttpContext, errorContext.Exception, CancellationToken.None).ConfigureAwait(false))
+        var isHandled = await TryHandleAsync(errorContext.HttpContext, errorContext.Exception, CancellationToken.None).ConfigureAwait(false);
+        if (!isHandled)
             await next(errorContext).ConfigureAwait(false);
     }
 

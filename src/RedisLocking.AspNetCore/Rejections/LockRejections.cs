@@ -11,6 +11,7 @@ internal sealed class LockRejections(IOptions<LockingOptions> options)
 {
     private readonly LockingOptions _options = options.Value;
 
+    /// <summary>Writes the response to a request whose lock is held by another request or caller.</summary>
     /// <param name="context">The request.</param>
     /// <param name="retryAfter">How long the client should wait before it retries.</param>
     /// <param name="showForm">A callback that displays the form again instead of the error page, or null.</param>

@@ -11,6 +11,7 @@ internal sealed class RejectionResult(Func<HttpContext, RequestDelegate?, Task> 
 
     public Task ExecuteResultAsync(ActionContext context) => writeResponse(context.HttpContext, null);
 
+    /// <summary>Writes the response. For a conflict, it can display the page's form again instead of an error page.</summary>
     /// <param name="context">The request.</param>
     /// <param name="page">Renders the page without its lock, if the conflict should be displayed in the form.</param>
     public Task ExecuteAsync(HttpContext context, RequestDelegate page) => writeResponse(context, page);

@@ -45,21 +45,24 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
 
     public EndpointLock Lock { get; }
 
-    /// <summary>Whether the request is rejected unless model binding provides a value.</summary>
+    /// <summary>Gets a value indicating whether the request is rejected unless model binding provides a value.</summary>
     public bool NeedsBinder => Names is null && MayGetLease;
 
-    /// <summary>Whether a value couldn't be read or must not be missing, and model binding hasn't provided it yet.</summary>
+    /// <summary>Gets a value indicating whether a value couldn't be read or must not be missing, and model binding hasn't provided it yet.</summary>
     public bool IsWaitingForBinder => IsCheckPending && (Names is null || _values.FirstReadFailure is not null);
 
-    /// <summary>Whether the bound arguments must still be checked. The handler can't have run in that case.</summary>
+    /// <summary>Gets a value indicating whether the bound arguments must still be checked. The handler can't have run in that case.</summary>
     public bool IsCheckPending => !_isBound && MayGetLease;
 
-    /// <summary>Whether application code, such as a constructor, used the injected lease before model binding could provide the lock name.</summary>
+    /// <summary>
+    /// Gets a value indicating whether application code, such as a constructor, used the injected lease before model binding could provide the lock
+    /// name.
+    /// </summary>
     public bool WasLeaseUsedTooEarly { get; private set; }
 
     public bool IsRejected { get; private set; }
 
-    /// <summary>The model state of an action or a Razor Page. Null for other endpoints, and before model binding.</summary>
+    /// <summary>Gets the model state of an action or a Razor Page. Null for other endpoints, and before model binding.</summary>
     public ModelStateDictionary? ModelState { get; private set; }
 
     ILockLease? ILockLeaseFeature.Lease => HandlerLease;
@@ -104,7 +107,11 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         if (_remainingWait > TimeSpan.Zero)
             _remainingWait = attempt.Waited < _remainingWait ? _remainingWait - attempt.Waited : TimeSpan.Zero;
         if (Lock.Policy.WhenLost == WhenLost.Abort)
-            (_aborts ??= []).Push(new AbortOnLoss(_context, lease));
+        {
+            _aborts ??= [];
+            _aborts.Push(new AbortOnLoss(_context, lease));
+        }
+
         AddLease(Names!, lease);
         return null;
     }
@@ -121,8 +128,11 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
     protected override async ValueTask ReleaseAsync(ILockLease? lease)
     {
         _response!.OnEndpointReturned();
-        while (_aborts?.TryPop(out var abort) is true)
-            await abort.DisposeAsync().ConfigureAwait(false);
+        if (_aborts is not null)
+        {
+            while (_aborts.TryPop(out var abort))
+                await abort.DisposeAsync().ConfigureAwait(false);
+        }
 
         var release = lease is null ? Task.CompletedTask : _locker.ReleaseAsync(lease, Lock.Tags, _acquiredAt);
         if (PendingRelease.Find(_context) is { } pendingRelease)
@@ -141,7 +151,11 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         try
         {
             var hasChanged = Lock.Names.ApplyBoundValues(_context, _values, arguments);
-            return hasChanged || NeedsBinder ? AcquireMissingLocksAsync(Lock.Names.FormatNames(_values)) : default;
+            if (!hasChanged && !NeedsBinder)
+                return default;
+
+            var names = Lock.Names.FormatNames(_values);
+            return AcquireMissingLocksAsync(names);
         }
         catch (Exception failure) when (RequestError.FromException(failure) is { } error)
         {

@@ -92,7 +92,7 @@ internal sealed class LockingMiddleware(
             ReportSkippedTemplates(context.Response, request, names);
     }
 
-    // If the request fails before our filter runs, the response reports why the lock name couldn't be determined.
+    // If the request fails before its bound arguments are checked, the response reports why the lock name couldn't be determined.
     private async Task RunBinderAsync(HttpContext context, LockedRequest request)
     {
         var response = context.Response;
@@ -115,7 +115,10 @@ internal sealed class LockingMiddleware(
         }
 
         var hasBindingFailed = response is { HasStarted: false, StatusCode: StatusCodes.Status400BadRequest or StatusCodes.Status415UnsupportedMediaType };
-        var rejection = request.NeedsBinder && hasBindingFailed ? request.RejectUnbound() : null;
+        if (!request.NeedsBinder || !hasBindingFailed)
+            return;
+
+        var rejection = request.RejectUnbound();
         if (rejection is not null)
             await rejection.ExecuteAsync(context).ConfigureAwait(false);
     }
@@ -135,7 +138,9 @@ internal sealed class LockingMiddleware(
         foreach (var missing in names.MissingValues)
         {
             var isValidationError = missing.IsSentEmpty && mayHaveFailedValidation;
-            if (!isValidationError && endpointLock.TryMarkReported(missing.Placeholder))
+            if (isValidationError)
+                continue;
+            if (endpointLock.TryMarkReported(missing.Placeholder))
                 logger.SucceededWithoutValue(endpointLock.Tags.Route, missing.Placeholder.Text);
         }
     }

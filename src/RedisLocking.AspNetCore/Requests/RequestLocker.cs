@@ -13,8 +13,11 @@ internal sealed class RequestLocker(
     LockRejections rejections, RequestMetrics metrics, ILogger<LockingMiddleware> logger, ILoggerFactory loggers,
     TimeProvider? time = null, IServiceProviderIsService? services = null)
 {
-    private static readonly RejectionResult ClientDisconnected =
-        new(static (context, _) => Task.FromResult(context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest));
+    private static readonly RejectionResult ClientDisconnected = new(static (context, _) =>
+    {
+        context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
+        return Task.CompletedTask;
+    });
 
     // Checked in advance, because accessing RequestServices would create a scope for an endpoint that doesn't need one.
     private readonly bool _tracksTransactions = services?.IsService(typeof(ApplicationTransactions)) ?? true;
@@ -36,7 +39,10 @@ internal sealed class RequestLocker(
             var attempt = await endpointLock.TryAcquireAsync(names, wait, context.RequestAborted).ConfigureAwait(false);
             var lease = attempt.Lease;
             metrics.RecordAttempt(tags, lease is null ? RequestResults.Conflict : RequestResults.Granted, startedAt);
-            return lease is null ? new(Rejection: RejectConflict(endpointLock)) : new(lease, Waited: metrics.GetElapsedTime(startedAt));
+            if (lease is null)
+                return new(Rejection: RejectConflict(endpointLock));
+
+            return new(lease, Waited: metrics.GetElapsedTime(startedAt));
         }
         catch (LockUnavailableException failure) when (policy.WhenUnavailable == WhenUnavailable.Proceed && !failure.IsOtherKind)
         {
@@ -104,7 +110,10 @@ internal sealed class RequestLocker(
         var retryAfter = endpointLock.Policy.RetryAfter;
         var showsForm = endpointLock.Locked.ShowConflictInForm;
         return new RejectionResult((context, page) =>
-            rejections.ConflictAsync(context, retryAfter, showsForm && page is not null ? rejected => ConflictFormFilter.ShowAsync(rejected, page) : null));
+        {
+            Func<LockRejectedContext, Task>? showForm = showsForm && page is not null ? rejected => ConflictFormFilter.ShowAsync(rejected, page) : null;
+            return rejections.ConflictAsync(context, retryAfter, showForm);
+        });
     }
 }
 

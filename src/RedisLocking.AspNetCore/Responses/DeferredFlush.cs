@@ -37,7 +37,11 @@ internal sealed class DeferredFlush
     /// <summary>Sends the deferred data, because the endpoint is writing more.</summary>
     public void Send()
     {
-        if (Volatile.Read(ref _state) != Done && !TrySend())
+        if (Volatile.Read(ref _state) == Done)
+            return;
+
+        // If the timer is sending the data, End waits until it has finished.
+        if (!TrySend())
             End();
     }
 
@@ -52,8 +56,10 @@ internal sealed class DeferredFlush
 
     private bool TrySend()
     {
-        if (Interlocked.CompareExchange(ref _state, Sending, Pending) != Pending)
+        var previousState = Interlocked.CompareExchange(ref _state, Sending, Pending);
+        if (previousState != Pending)
             return false;
+
         _ = FlushAsync();
         Volatile.Write(ref _state, Done);
         _timer.Dispose();

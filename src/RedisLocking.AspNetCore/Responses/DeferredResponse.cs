@@ -103,7 +103,11 @@ internal sealed class DeferredResponse : IHttpResponseBodyFeature
     }
 
     /// <summary>Returns whether a flush is deferred, because the whole response has been written or the first flush is still pending.</summary>
-    public bool TryDeferFlush() => (_isFlushDeferred |= RecordWriteAndCheckEnd(0)) || _firstFlush is { IsPending: true };
+    public bool TryDeferFlush()
+    {
+        _isFlushDeferred |= RecordWriteAndCheckEnd(bytes: 0);
+        return _isFlushDeferred || _firstFlush is { IsPending: true };
+    }
 
     /// <summary>Returns whether the response has no content length and the data written so far might be all of it.</summary>
     public bool MightBeComplete() =>

@@ -40,8 +40,14 @@ internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActi
 
         // UseLocking and UseIdempotency run before UseMvc selects an action, so the middleware is always added here.
         var middleware = new EndpointPipeline(services, addsMiddleware: true);
-        foreach (var substitute in context.Results.Select(CreateSubstitute).Where(EndpointFinisher.NeedsMiddleware).Select(ActionArgumentsFilter.AddTo))
-            substitute.AddFilter(new Filter(substitute, middleware), FilterScope.First);
+        var substitutes = context.Results
+            .Select(CreateSubstitute)
+            .Where(EndpointFinisher.NeedsMiddleware);
+        foreach (var substitute in substitutes)
+        {
+            var withArgumentCheck = ActionArgumentsFilter.AddTo(substitute);
+            withArgumentCheck.AddFilter(new Filter(withArgumentCheck, middleware), FilterScope.First);
+        }
     }
 
     private Endpoint CreateSubstitute(ActionDescriptor action) => new(RunActionAsync, new([.. action.EndpointMetadata, action, this]), action.DisplayName);

@@ -28,20 +28,27 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
         null => [],
     };
 
-    /// <summary>Builds the endpoints. Call it after all endpoints are mapped, and before the routing middleware is constructed.</summary>
+    /// <summary>Builds the endpoints. This method must run after all endpoints are mapped, and before the routing middleware is constructed.</summary>
     public void Build(IApplicationBuilder app)
     {
         // Routing gets all change tokens before it reads any endpoint. The order matters, because MVC builds its endpoints in both calls
         // and keeps only the last endpoint filters of an action.
         var sources = GetSources();
-        sources.ForEach(static source => source.GetChangeToken());
-
-        var routedSources = app.Properties.Values.OfType<IEndpointRouteBuilder>().FirstOrDefault()?.DataSources as IList<EndpointDataSource> ?? [];
         foreach (var source in sources)
-            All.AddRange(PrebuiltEndpointDataSource.CanWrap(source) ? Prebuild(source, routedSources) : source.Endpoints);
+            source.GetChangeToken();
+
+        var routeBuilder = app.Properties.Values.OfType<IEndpointRouteBuilder>().FirstOrDefault();
+        var routedSources = routeBuilder?.DataSources as IList<EndpointDataSource> ?? [];
+        foreach (var source in sources)
+        {
+            if (PrebuiltEndpointDataSource.CanWrap(source))
+                All.AddRange(Prebuild(source, routedSources));
+            else
+                All.AddRange(source.Endpoints);
+        }
     }
 
-    /// <summary>Restores the original data sources. Call it after the routing middleware is constructed.</summary>
+    /// <summary>Restores the original data sources. This method must run after the routing middleware is constructed.</summary>
     public void RestoreSources()
     {
         foreach (var (sources, index, original) in _replaced)

@@ -12,6 +12,8 @@ namespace RedisLocking.AspNetCore.SetUp;
 internal sealed class EndpointGuard(EndpointPipeline pipeline, EndpointFinisher finisher) : MatcherPolicy, IEndpointSelectorPolicy
 {
     private readonly ConditionalWeakTable<Endpoint, Endpoint> _guarded = [];
+
+    // The mapped endpoints that need a guard. Any other candidate that needs one was resolved dynamically, or replaced by another policy.
     private readonly ConditionalWeakTable<Endpoint, object?> _mapped = [];
 
     // Runs after all other policies, so that dynamic endpoints are already resolved.
@@ -20,8 +22,12 @@ internal sealed class EndpointGuard(EndpointPipeline pipeline, EndpointFinisher 
     public bool AppliesToEndpoints(IReadOnlyList<Endpoint> endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        var guarded = endpoints.Where(endpoint => EndpointFinisher.NeedsMiddleware(endpoint) || finisher.AddAttributes(endpoint) != endpoint).ToList();
-        guarded.ForEach(endpoint => _mapped.TryAdd(endpoint, null));
+        var guarded = endpoints
+            .Where(endpoint => EndpointFinisher.NeedsMiddleware(endpoint) || finisher.AddAttributes(endpoint) != endpoint)
+            .ToList();
+        foreach (var endpoint in guarded)
+            _mapped.TryAdd(endpoint, value: null);
+
         return guarded.Count > 0 || ContainsDynamicEndpoints(endpoints);
     }
 

@@ -73,7 +73,11 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
     // Idempotency runs outside the lock, so that a replayed request doesn't acquire it. The transaction runs inside both.
     private RequestDelegate Wrap(Endpoint endpoint, RequestDelegate run)
     {
-        if (FindUnregistered(endpoint).Select(attribute => attribute.FindError(services)).OfType<string>().FirstOrDefault() is { } error)
+        var error = FindUnregistered(endpoint)
+            .Select(attribute => attribute.FindError(services))
+            .OfType<string>()
+            .FirstOrDefault();
+        if (error is not null)
             return _ => throw new InvalidOperationException(error);
 
         if (FencedEndpoints.Includes(endpoint))

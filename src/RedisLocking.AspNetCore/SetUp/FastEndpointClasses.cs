@@ -21,7 +21,9 @@ internal static class FastEndpointClasses
             yield return CreateError(type, AttributeWithoutReader.Locked);
         if (IsIgnored<IdempotentAttribute>(type, endpoint, static (first, second) => first.Policy == second.Policy))
             yield return CreateError(type, AttributeWithoutReader.Idempotent);
-        if (type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Except(endpoint.Metadata.GetOrderedMetadata<IFencedWork>()).Any())
+
+        var declaredFences = type.GetCustomAttributes(typeof(IFencedWork), inherit: true);
+        if (declaredFences.Except(endpoint.Metadata.GetOrderedMetadata<IFencedWork>()).Any())
             yield return CreateError(type, AttributeWithoutReader.Fenced);
     }
 

@@ -13,7 +13,11 @@ internal static class InteractivePages
 {
     public static void Check(IServiceProvider services, IEnumerable<Endpoint> guarded)
     {
-        var pages = guarded.Select(static endpoint => endpoint.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type).OfType<Type>().Distinct().ToList();
+        var pages = guarded
+            .Select(static endpoint => endpoint.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type)
+            .OfType<Type>()
+            .Distinct()
+            .ToList();
         if (pages.Count == 0 || services.GetService<ILoggerFactory>()?.CreateLogger(typeof(InteractivePages).FullName!) is not { } logger)
             return;
 

@@ -30,14 +30,14 @@ internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
 
     public IReadOnlyList<Endpoint> StartupEndpoints { get; }
 
-    /// <summary>The first reader receives <see cref="StartupEndpoints"/>. Each later read builds the endpoints, as the original source does.</summary>
+    /// <summary>Gets <see cref="StartupEndpoints"/> on the first read, if they're up to date. Other reads build the endpoints again.</summary>
     public override IReadOnlyList<Endpoint> Endpoints
     {
         get
         {
-            var isFirstRead = !Interlocked.Exchange(ref _wasRead, true);
+            var wasRead = Interlocked.Exchange(ref _wasRead, true);
             var isUpToDate = !_changesSinceStartup.HasChanged && CountRoutes(_source) == _routesAtStartup;
-            return isFirstRead && isUpToDate ? StartupEndpoints : Build();
+            return !wasRead && isUpToDate ? StartupEndpoints : Build();
         }
     }
 

@@ -31,7 +31,9 @@ public static class RouteChoiceEndpointConventionBuilderExtensions
         var innerBuilder = (builder as RouteSelection)?.InnerBuilder ?? builder;
         var selection = new RouteSelection(innerBuilder, routes.Select(static route => RoutePatternFactory.Parse(route)));
         innerBuilder.WithMetadata(selection);
-        (innerBuilder as IEndpointRouteBuilder)?.ServiceProvider.GetService<RouteSelectionRegistry>()?.AddGroupSelection(selection);
+
+        if (innerBuilder is IEndpointRouteBuilder group)
+            group.ServiceProvider.GetService<RouteSelectionRegistry>()?.AddGroupSelection(selection);
         return selection;
     }
 }

@@ -18,12 +18,14 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
     private ILookup<object?, RouteSelection>? _byHandler;
 
     /// <summary>Registers a selection on a group. It can't be found through metadata if the group has no endpoints.</summary>
-    public void AddGroupSelection(RouteSelection chosen) => _groupSelections.Add(chosen);
+    public void AddGroupSelection(RouteSelection selection) => _groupSelections.Add(selection);
 
-    /// <summary>Records which pages and actions are selected. Call it before the first request.</summary>
+    /// <summary>Records which pages and actions are selected. This method must run before the first request.</summary>
     public void RecordHandlers(IEnumerable<Endpoint> endpoints) =>
-        _byHandler = endpoints.SelectMany(GetSelections, static (endpoint, chosen) => (Handler: FindPageOrAction(endpoint), chosen))
-            .Where(static pair => pair.Handler is not null).ToLookup(static pair => pair.Handler, static pair => pair.chosen);
+        _byHandler = endpoints
+            .SelectMany(GetSelections, static (endpoint, selection) => (Handler: FindPageOrAction(endpoint), Selection: selection))
+            .Where(static pair => pair.Handler is not null)
+            .ToLookup(static pair => pair.Handler, static pair => pair.Selection);
 
     /// <summary>
     /// Applies the conventions that missed the endpoint. Blazor runs conventions before it adds the group prefix, and the target of a fallback or
@@ -31,15 +33,25 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
     /// </summary>
     public Endpoint ApplyConventions(Endpoint endpoint)
     {
-        var selections = endpoint is RouteEndpoint ? GetSelections(endpoint) : _byHandler?[FindPageOrAction(endpoint)] ?? [];
-        return selections.Aggregate(endpoint, (completed, chosen) => chosen.ApplyConventions(completed, services));
+        var selections = endpoint is RouteEndpoint ? GetSelections(endpoint) : _byHandler?[FindPageOrAction(endpoint)];
+        foreach (var selection in selections ?? [])
+            endpoint = selection.ApplyConventions(endpoint, services);
+        return endpoint;
     }
 
     /// <summary>Finds selected routes that match no endpoint, and selected pages or actions that are reachable through an unprotected route.</summary>
-    public IEnumerable<string> FindErrors(List<Endpoint> endpoints) =>
-        endpoints.SelectMany(static endpoint => endpoint.Metadata.GetOrderedMetadata<RouteSelection>()).Union(_groupSelections)
-            .SelectMany(chosen => FindErrors(chosen, [.. endpoints.OfType<RouteEndpoint>().Where(endpoint => endpoint.Metadata.Contains(chosen))]))
+    public IEnumerable<string> FindErrors(List<Endpoint> endpoints)
+    {
+        var selections = endpoints
+            .SelectMany(static endpoint => endpoint.Metadata.GetOrderedMetadata<RouteSelection>())
+            .Union(_groupSelections);
+        return selections
+            .SelectMany(selection => FindErrors(selection, GetBuilderEndpoints(selection)))
             .Concat(FindUnprotectedRoutes(endpoints, FindPageOrAction));
+
+        List<RouteEndpoint> GetBuilderEndpoints(RouteSelection selection) =>
+            [.. endpoints.OfType<RouteEndpoint>().Where(endpoint => endpoint.Metadata.Contains(selection))];
+    }
 
     /// <summary>
     /// Finds other selected handlers that are reachable through an unprotected route. These are only logged, because one method can serve unrelated
@@ -48,23 +60,38 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
     public static IEnumerable<string> FindSharedMethods(List<Endpoint> endpoints) => FindUnprotectedRoutes(endpoints, FindHandlerMethod);
 
     private static IEnumerable<RouteSelection> GetSelections(Endpoint endpoint) =>
-        endpoint.Metadata.GetOrderedMetadata<RouteSelection>().Where(chosen => chosen.Matches(endpoint));
+        endpoint.Metadata.GetOrderedMetadata<RouteSelection>().Where(selection => selection.Matches(endpoint));
 
-    private static MemberInfo? FindHandlerMethod(Endpoint endpoint) =>
-        FindPageOrAction(endpoint) is null ? FastEndpoint.Find(endpoint)?.Class ?? (MemberInfo?)endpoint.Metadata.GetMetadata<MethodInfo>() : null;
+    private static MemberInfo? FindHandlerMethod(Endpoint endpoint)
+    {
+        if (FindPageOrAction(endpoint) is not null)
+            return null;
+        if (FastEndpoint.Find(endpoint)?.Class is { } endpointClass)
+            return endpointClass;
 
-    private static object? FindPageOrAction(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<PageActionDescriptor>()?.RelativePath
-        ?? endpoint.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type
-        ?? (object?)(endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { } action ? (action.ControllerTypeInfo, action.MethodInfo) : null);
+        return endpoint.Metadata.GetMetadata<MethodInfo>();
+    }
 
-    private static IEnumerable<string> FindErrors(RouteSelection chosen, List<RouteEndpoint> builderEndpoints)
+    // Returns a key that's equal for all endpoints of one page or action, or null for any other kind of endpoint.
+    private static object? FindPageOrAction(Endpoint endpoint)
+    {
+        if (endpoint.Metadata.GetMetadata<PageActionDescriptor>()?.RelativePath is { } pagePath)
+            return pagePath;
+        if (endpoint.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type is { } component)
+            return component;
+        if (endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { } action)
+            return (action.ControllerTypeInfo, action.MethodInfo);
+
+        return null;
+    }
+
+    private static IEnumerable<string> FindErrors(RouteSelection selection, List<RouteEndpoint> builderEndpoints)
     {
         var known = builderEndpoints
             .Select(static endpoint => RouteSelection.FormatRoute(endpoint.RoutePattern))
             .Distinct(StringComparer.OrdinalIgnoreCase)
             .ToList();
-        foreach (var route in chosen.Routes.Except(known, StringComparer.OrdinalIgnoreCase))
+        foreach (var route in selection.Routes.Except(known, StringComparer.OrdinalIgnoreCase))
         {
             var likely = known
                 .OrderByDescending(item => item.EndsWith(route[route.LastIndexOf('/')..], StringComparison.OrdinalIgnoreCase))
@@ -73,7 +100,11 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
                 + $"Its builder has: {string.Join(", ", likely.DefaultIfEmpty("no endpoint"))}.";
         }
 
-        var handlers = builderEndpoints.Where(chosen.Matches).Select(FindPageOrAction).OfType<object>().ToHashSet();
+        var handlers = builderEndpoints
+            .Where(selection.Matches)
+            .Select(FindPageOrAction)
+            .OfType<object>()
+            .ToHashSet();
         var unselected = builderEndpoints
             .Where(endpoint => FindPageOrAction(endpoint) is { } handler && handlers.Contains(handler))
             .Where(endpoint => !GetSelections(endpoint).Any());
@@ -84,19 +115,26 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
         }
     }
 
-    // Excludes the unselected routes of a page or action on the same builder, which the method above reports.
-    private static IEnumerable<string> FindUnprotectedRoutes(List<Endpoint> endpoints, Func<Endpoint, object?> getHandler) => (
-        from endpoint in endpoints.OfType<RouteEndpoint>()
-        where endpoint.Metadata.GetMetadata<ISuppressMatchingMetadata>() is not { SuppressMatching: true }
-        group endpoint by getHandler(endpoint) into routes
-        where routes.Key is not null
-        from chosen in routes.Where(RouteSelection.IsSelected)
-        from other in routes
-        where GetSelections(other).Any() || FindPageOrAction(other) is null || !GetSelections(chosen).Any(other.Metadata.Contains)
-        from remedy in RouteSelection.GetAddedMetadata(chosen).Select(added => FindRemedy(added, other.Metadata)).OfType<string>()
-        let route = RouteSelection.FormatRoute(other.RoutePattern)
-        select $"ForRoute protects '{chosen.DisplayName}', but the route \"{route}\" reaches the same handler without protection. "
-            + $"Select that route with ForRoute on the builder that maps it, and call {remedy}.").Distinct(StringComparer.Ordinal);
+    private static IEnumerable<string> FindUnprotectedRoutes(List<Endpoint> endpoints, Func<Endpoint, object?> getHandler)
+    {
+        var errors =
+            from endpoint in endpoints.OfType<RouteEndpoint>()
+            where endpoint.Metadata.GetMetadata<ISuppressMatchingMetadata>() is not { SuppressMatching: true }
+            group endpoint by getHandler(endpoint) into routes
+            where routes.Key is not null
+            from selected in routes.Where(RouteSelection.IsSelected)
+            from other in routes
+            where !IsUnselectedRouteOfSameBuilder(other, selected)
+            from remedy in RouteSelection.GetAddedMetadata(selected).Select(added => FindRemedy(added, other.Metadata)).OfType<string>()
+            let route = RouteSelection.FormatRoute(other.RoutePattern)
+            select $"ForRoute protects '{selected.DisplayName}', but the route \"{route}\" reaches the same handler without protection. "
+                + $"Select that route with ForRoute on the builder that maps it, and call {remedy}.";
+        return errors.Distinct(StringComparer.Ordinal);
+    }
+
+    // Such a route of a page or action is already reported as an error of the selection.
+    private static bool IsUnselectedRouteOfSameBuilder(Endpoint other, Endpoint selected) =>
+        !GetSelections(other).Any() && FindPageOrAction(other) is not null && GetSelections(selected).Any(other.Metadata.Contains);
 
     private static string? FindRemedy(object added, EndpointMetadataCollection other) => added switch
     {

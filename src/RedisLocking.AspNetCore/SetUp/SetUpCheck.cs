@@ -104,6 +104,7 @@ internal sealed class SetUpCheck(
         }
     }
 
+    /// <summary>Throws if an attribute of an endpoint is invalid, or lacks the services that enforce it.</summary>
     /// <param name="endpoints">The endpoints to validate.</param>
     /// <param name="checksSettings">False to skip the lock and idempotency settings, which are then validated only if their middleware is added.</param>
     private void ThrowIfInvalid(List<Endpoint> endpoints, bool checksSettings)
@@ -120,13 +121,22 @@ internal sealed class SetUpCheck(
 
             // A quorum provider has no idempotency store, and [Locked] alone doesn't require one.
             if (endpoints.Find(endpoint => IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is not null) is { } idempotent)
-            {
-                ProviderCreation.IfReady(services, () => _ = services.GetService<IAnswerStore>() ?? throw new InvalidOperationException(
-                    $"The endpoint '{idempotent}' is [Idempotent], which needs an {nameof(IAnswerStore)}. Register one, or call builder.AddRedisLocks()."));
-            }
+                ProviderCreation.IfReady(services, () => ThrowIfNoResponseStore(idempotent));
         }
 
-        var fenced = endpoints.Where(FencedEndpoints.Includes).Select(endpoint => services.GetRequiredService<FencedEndpoints>().Validate(endpoint));
-        ThrowIfAny(endpoints.SelectMany(FencedEndpoints.ValidatePageHandlers).Concat(fenced.OfType<string>()));
+        var fencedErrors = endpoints
+            .Where(FencedEndpoints.Includes)
+            .Select(endpoint => services.GetRequiredService<FencedEndpoints>().Validate(endpoint))
+            .OfType<string>();
+        ThrowIfAny(endpoints.SelectMany(FencedEndpoints.ValidatePageHandlers).Concat(fencedErrors));
+    }
+
+    private void ThrowIfNoResponseStore(Endpoint idempotent)
+    {
+        if (services.GetService<IAnswerStore>() is null)
+        {
+            throw new InvalidOperationException(
+                $"The endpoint '{idempotent}' is [Idempotent], which needs an {nameof(IAnswerStore)}. Register one, or call builder.AddRedisLocks().");
+        }
     }
 }

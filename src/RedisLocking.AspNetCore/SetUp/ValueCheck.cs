@@ -39,8 +39,11 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
                 logger.Unchecked(Describe(changeable), similar.Key.Advice);
         }
 
-        var bodyTemplates = templates.Where(static item => item is { Endpoint: RouteEndpoint, Reader: { ReadsForm: true } or { ReadsJson: true } });
-        foreach (var route in bodyTemplates.Where(static item => RouteSelection.IsSelected(item.Endpoint)).GroupBy(GetRoute, StringComparer.OrdinalIgnoreCase))
+        var selectedRoutes = templates
+            .Where(static item => item is { Endpoint: RouteEndpoint, Reader: { ReadsForm: true } or { ReadsJson: true } })
+            .Where(static item => RouteSelection.IsSelected(item.Endpoint))
+            .GroupBy(GetRoute, StringComparer.OrdinalIgnoreCase);
+        foreach (var route in selectedRoutes)
         {
             if (!route.Any(AcceptsBody))
                 logger.OnlyShowsForm(route.Key);
@@ -56,15 +59,18 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
     }
 
     // An action without an HTTP method attribute serves all methods. A key is often a hidden field that no model has, so any parameter suffices.
-    private static bool AcceptsBody(Template template) => template.Endpoint.Metadata switch
+    private static bool AcceptsBody(Template template)
     {
-        var metadata when metadata.GetMetadata<CompiledPageActionDescriptor>() is { } page =>
-            page.HandlerMethods.Any(static item => IdempotentEndpoint.IsUnsafeMethod(item.HttpMethod)),
-        var metadata when metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is [_, ..] methods => methods.Any(IdempotentEndpoint.IsUnsafeMethod),
-        var metadata when metadata.GetMetadata<ControllerActionDescriptor>() is { } action =>
-            template.IsKey ? action.Parameters.Count > 0 : template.Reader.Values.Any(IsHandlerInput),
-        _ => true,
-    };
+        var metadata = template.Endpoint.Metadata;
+        if (metadata.GetMetadata<CompiledPageActionDescriptor>() is { } page)
+            return page.HandlerMethods.Any(static handler => IdempotentEndpoint.IsUnsafeMethod(handler.HttpMethod));
+        if (metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is [_, ..] methods)
+            return methods.Any(IdempotentEndpoint.IsUnsafeMethod);
+        if (metadata.GetMetadata<ControllerActionDescriptor>() is { } action)
+            return template.IsKey ? action.Parameters.Count > 0 : template.Reader.Values.Any(IsHandlerInput);
+
+        return true;
+    }
 
     private static bool IsHandlerInput(RequestValue value) => value.IsChecked && !HttpCaller.ProvidesValue(value.Placeholder);
 

@@ -41,8 +41,8 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
 
             var work = endpoint.Metadata.GetRequiredMetadata<IFencedWork>();
             work.CheckSetUp(services);
-            if (idempotent is not null && services.GetService<IAnswerStore>() is { } answers)
-                work.CheckAnswerStore(services, answers);
+            if (idempotent is not null && services.GetService<IAnswerStore>() is { } responseStore)
+                work.CheckAnswerStore(services, responseStore);
             return null;
         }
         catch (InvalidOperationException missing)

@@ -23,15 +23,18 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         // The request's lease includes the legacy lock names, so it also guards against instances of previous versions.
         var lease = (feature as RunningRequest)?.Lease ?? feature?.Lease;
         var mayBeLocked = lease is not null || feature is RunningRequest { MayGetLease: true };
-        return mayBeLocked || (IdempotentEndpoint.IsUnsafeMethod(context.Request.Method) && !IdempotentEndpoint.IsErrorPage(context))
-            ? RunFencedAsync(context, endpoint, lease, PendingResponse.Find(context))
-            : endpoint.Run(context);
+        var needsTransaction = mayBeLocked || (IdempotentEndpoint.IsUnsafeMethod(context.Request.Method) && !IdempotentEndpoint.IsErrorPage(context));
+        return needsTransaction ? RunFencedAsync(context, endpoint, lease, PendingResponse.Find(context)) : endpoint.Run(context);
     }
 
     private async Task RunFencedAsync(HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingResponse? pending)
     {
-        if (pending is not null && !await pending.BeginTransactionAsync().ConfigureAwait(false))
-            return;
+        if (pending is not null)
+        {
+            var canBegin = await pending.BeginTransactionAsync().ConfigureAwait(false);
+            if (!canBegin)
+                return;
+        }
 
         // If the request has a lease, the locking middleware has already entered a RunningRequest for it.
         var request = lease is null ? new RunningRequest(endpoint.Route, logger) { IsFenced = true } : null;
@@ -39,7 +42,10 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         StoredResponse response;
         try
         {
-            response = await (request?.RunAsync(RunAndCommitAsync) ?? RunAndCommitAsync()).ConfigureAwait(false);
+            if (request is null)
+                response = await RunAndCommitAsync().ConfigureAwait(false);
+            else
+                response = await request.RunAsync(RunAndCommitAsync).ConfigureAwait(false);
         }
         catch (LockException failure) when (failure is LockLostException or LockUnavailableException)
         {
@@ -69,7 +75,9 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
             RejectStream();
 
         // If a lock guards the transaction, the idempotency key's lease needs no fence row, because storing the response checks that lease's token.
-        var (guard, other) = lease is not null && endpoint.Lock!.Policy.CanGuard() ? (lease, pending?.Lease) : (pending?.Lease, lease);
+        var isGuardedByLock = lease is not null && endpoint.Lock!.Policy.CanGuard();
+        var guardLease = isGuardedByLock ? lease : pending?.Lease;
+        var otherLease = isGuardedByLock ? pending?.Lease : lease;
         var run = new FencedRun(endpoint.Work, context.RequestServices);
 
         // The status code determines whether to commit. A filter that swallows an exception must therefore not be able to set a success status on a partial
@@ -77,7 +85,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         var captured = CapturedResponse.Begin(context, MaxResponseMiB * 1024 * 1024, RejectStream, freezesOnStart: true);
         try
         {
-            return await run.RunAsync(guard, other, RespondAndCommitAsync, context.RequestAborted).ConfigureAwait(false);
+            return await run.RunAsync(guardLease, otherLease, RespondAndCommitAsync, context.RequestAborted).ConfigureAwait(false);
         }
         catch
         {
@@ -110,7 +118,8 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
                 return response;
             }
 
-            await run.CommitAsync(pending?.ForTransaction(response), stop).ConfigureAwait(false);
+            var responseRecord = pending?.ForTransaction(response);
+            await run.CommitAsync(responseRecord, stop).ConfigureAwait(false);
             pending?.OnCommitted();
             return response;
         }
@@ -126,7 +135,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         var isRequestAborted = context.RequestAborted.IsCancellationRequested;
         if (HttpMethods.IsHead(context.Request.Method))
             return;
-        if (!TruncationDetector.IsTruncated(response, context.Response.ContentLength, isRequestAborted, isRequestAborted))
+        if (!TruncationDetector.IsTruncated(response, context.Response.ContentLength, canceledBeforeStart: isRequestAborted, canceled: isRequestAborted))
             return;
 
         context.RequestAborted.ThrowIfCancellationRequested();

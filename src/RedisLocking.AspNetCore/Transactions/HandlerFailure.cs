@@ -13,6 +13,7 @@ internal sealed class HandlerFailure : IAsyncActionFilter, IAsyncPageFilter, IEx
 
     public int Order => int.MaxValue;
 
+    /// <summary>Returns true if a failure was recorded for the request, and removes that record.</summary>
     public static bool HasOccurred(HttpContext context) => context.Items.Remove(Filter);
 
     // This method isn't async, because an async method discards the AsyncLocal values that the action sets for its result.
@@ -20,8 +21,11 @@ internal sealed class HandlerFailure : IAsyncActionFilter, IAsyncPageFilter, IEx
 
     public Task OnPageHandlerSelectionAsync(PageHandlerSelectedContext context) => Task.CompletedTask;
 
-    public async Task OnPageHandlerExecutionAsync(PageHandlerExecutingContext context, PageHandlerExecutionDelegate next) =>
-        Record(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
+    public async Task OnPageHandlerExecutionAsync(PageHandlerExecutingContext context, PageHandlerExecutionDelegate next)
+    {
+        var executed = await next().ConfigureAwait(false);
+        Record(context.HttpContext, executed.Exception);
+    }
 
     public void OnException(ExceptionContext context) => Record(context.HttpContext, context.Exception);
 

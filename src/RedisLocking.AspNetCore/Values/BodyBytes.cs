@@ -10,6 +10,7 @@ internal static class BodyBytes
     // Limits the initial allocation, because a client can declare a large Content-Length without sending the body.
     private const int MaxInitialBufferSize = 1024 * 1024;
 
+    /// <summary>Reads the whole body, and then rewinds it or replaces it with a copy.</summary>
     /// <exception cref="InvalidRequestException">The body is larger than the limit.</exception>
     public static async ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, int maxBytes, CancellationToken cancellationToken)
     {
@@ -35,10 +36,16 @@ internal static class BodyBytes
     private static async ValueTask<ArraySegment<byte>> ReadAsync(Stream body, int maxBytes, long? length, CancellationToken cancellationToken)
     {
         // Allocate one extra byte, so that the end of the stream is detected without growing the buffer.
-        var buffer = new byte[(int)Math.Min(length ?? DefaultInitialBufferSize, Math.Min(maxBytes, MaxInitialBufferSize)) + 1];
+        var maxInitialLength = Math.Min(maxBytes, MaxInitialBufferSize);
+        var initialLength = (int)Math.Min(length ?? DefaultInitialBufferSize, maxInitialLength);
+        var buffer = new byte[initialLength + 1];
         var filled = 0;
-        while (await body.ReadAsync(buffer.AsMemory(filled), cancellationToken).ConfigureAwait(false) is var read and > 0)
+        while (true)
         {
+            var read = await body.ReadAsync(buffer.AsMemory(filled), cancellationToken).ConfigureAwait(false);
+            if (read == 0)
+                break;
+
             filled += read;
             if (filled > maxBytes)
                 throw CreateTooLargeException(maxBytes);

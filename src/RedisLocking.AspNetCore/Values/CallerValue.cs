@@ -11,6 +11,7 @@ namespace RedisLocking.AspNetCore.Values;
 internal static class CallerValue
 {
 #pragma warning disable CS8524 // Without a default arm, the compiler reports a new source that is missing here.
+    /// <summary>Creates the function that reads the value of a <c>claim</c>, <c>cookie</c>, or <c>value</c> placeholder from a request.</summary>
     /// <exception cref="FormatException">The placeholder refers to a function that isn't registered.</exception>
     public static Func<HttpContext, string?> CreateReader(LockPlaceholder placeholder, LockingOptions options) =>
         PlaceholderSources.Find(placeholder.Source) switch

@@ -33,6 +33,7 @@ internal static class FormBody
         }
     }
 
+    /// <summary>Returns the form of the request, and reads it if no other middleware has done so.</summary>
     /// <exception cref="InvalidRequestException">The body isn't a valid form, or antiforgery validation has failed.</exception>
     public static async ValueTask<IFormCollection> ReadAsync(HttpContext context)
     {

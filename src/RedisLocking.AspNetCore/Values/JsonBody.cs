@@ -9,6 +9,7 @@ namespace RedisLocking.AspNetCore.Values;
 /// <summary>Reads the bytes of a JSON body, and leaves the body readable for the handler.</summary>
 internal static class JsonBody
 {
+    /// <summary>Returns the bytes of the body, without validating the JSON syntax.</summary>
     /// <exception cref="InvalidRequestException">The content type is not JSON in UTF-8, or the body is too large or can't be read.</exception>
     public static async ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, int maxBytes, CancellationToken cancellationToken)
     {

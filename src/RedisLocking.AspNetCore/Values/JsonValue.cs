@@ -110,7 +110,12 @@ internal sealed class JsonValue
     private static string FormatNumber(ref Utf8JsonReader reader)
     {
         if (reader.TryGetDecimal(out var exact))
-            return (exact == 0 ? 0 : exact).ToString("G29", CultureInfo.InvariantCulture);
+        {
+            // G29 omits trailing zeros. A negative zero is replaced, because it's the same number.
+            var normalized = exact == 0 ? 0 : exact;
+            return normalized.ToString("G29", CultureInfo.InvariantCulture);
+        }
+
         return reader.TryGetDouble(out var large) && double.IsFinite(large)
             ? large.ToString("R", CultureInfo.InvariantCulture)
             : Encoding.UTF8.GetString(reader.ValueSpan);

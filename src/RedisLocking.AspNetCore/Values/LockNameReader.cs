@@ -40,7 +40,7 @@ internal sealed class LockNameReader
 
     public bool ReadsJson { get; }
 
-    /// <summary>Whether <see cref="ApplyBoundValues"/> can check at least one value after model binding.</summary>
+    /// <summary>Gets a value indicating whether <see cref="ApplyBoundValues"/> can check at least one value after model binding.</summary>
     public bool IsChecked { get; }
 
     /// <summary>Reads the raw values. The body is read only if a placeholder might come from it, and remains readable for the endpoint.</summary>
@@ -116,8 +116,8 @@ internal sealed class LockNameReader
         if (bound.Count == 0 || bound == current)
             return false;
 
-        var former = value.IsMissing ? bound[0] : value.Text;
-        value = new PlaceholderValue(bound[0], former, IsOtherValue: true) { Elements = bound.Count > 1 ? bound.ToArray() : null };
+        var legacyText = value.IsMissing ? bound[0] : value.Text;
+        value = new PlaceholderValue(bound[0], legacyText, IsOtherValue: true) { Elements = bound.Count > 1 ? bound.ToArray() : null };
         return true;
     }
 
@@ -156,9 +156,16 @@ internal sealed class LockNameReader
         try
         {
             if (ReadsForm)
-                body = body with { Form = await FormBody.ReadAsync(context).ConfigureAwait(false) };
+            {
+                var form = await FormBody.ReadAsync(context).ConfigureAwait(false);
+                body = body with { Form = form };
+            }
+
             if (ReadsJson)
-                body = body with { Json = await JsonBody.ReadAsync(context.Request, maxBodyBytes, context.RequestAborted).ConfigureAwait(false) };
+            {
+                var json = await JsonBody.ReadAsync(context.Request, maxBodyBytes, context.RequestAborted).ConfigureAwait(false);
+                body = body with { Json = json };
+            }
         }
         catch (InvalidRequestException failure) when (_isBodyChecked && (Rules.AcceptsAny || failure.StatusCode is StatusCodes.Status415UnsupportedMediaType))
         {
@@ -172,8 +179,11 @@ internal sealed class LockNameReader
         return Read(context, body);
     }
 
-    private async ValueTask<RequestValues> ReadWithOptionalFormAsync(HttpContext context) =>
-        Read(context, new RequestBody(await FormBody.TryReadUrlEncodedAsync(context).ConfigureAwait(false), Json: null));
+    private async ValueTask<RequestValues> ReadWithOptionalFormAsync(HttpContext context)
+    {
+        var form = await FormBody.TryReadUrlEncodedAsync(context).ConfigureAwait(false);
+        return Read(context, new RequestBody(form, Json: null));
+    }
 
     private RequestValues Read(HttpContext context, RequestBody body, Exception? bodyFailure = null)
     {

@@ -14,31 +14,35 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
 {
     public LockPlaceholder Placeholder => placeholder;
 
-    /// <summary>Whether the value is read again after model binding, and compared with the initial value.</summary>
+    /// <summary>Gets a value indicating whether the value is read again after model binding, and compared with the initial value.</summary>
     public virtual bool IsChecked => handlerValue.Bound.Length > 0;
 
     /// <summary>
-    /// Whether equal values with different spellings might acquire different locks. A modifier that changes the text implies that the value is a
-    /// string.
+    /// Gets a value indicating whether equal values with different spellings might acquire different locks. A modifier that changes the text implies
+    /// that the value is a string.
     /// </summary>
     public bool HasUnknownType => !IsChecked && handlerValue.Binding is null && placeholder.Modifiers.All(static modifier => modifier is "hash");
 
     public bool IsNotInModel => handlerValue.Binding == Binding.NotInModel;
 
-    /// <summary>Whether this is a header that only the lock reads, such as a tenant's host name. Model binding can't change such a value.</summary>
+    /// <summary>
+    /// Gets a value indicating whether this is a header that only the lock reads, such as a tenant's host name. Model binding can't change such a
+    /// value.
+    /// </summary>
     public bool IsUnboundHeader => placeholder.Source is "header" && !IsChecked && handlerValue.Binding is null;
 
-    /// <summary>Whether the value is part of the form or of the JSON body.</summary>
+    /// <summary>Gets a value indicating whether the value is part of the form or of the JSON body.</summary>
     public bool IsInBody => placeholder.Source is "form" or "body";
 
-    /// <summary>Whether model binding can read the value from a form field instead of the placeholder's source.</summary>
+    /// <summary>Gets a value indicating whether model binding can read the value from a form field instead of the placeholder's source.</summary>
     public virtual bool MayComeFromForm => false;
 
     /// <summary>Creates the reader for a placeholder.</summary>
     /// <exception cref="FormatException">The source is unknown, or the route does not have the parameter.</exception>
     public static RequestValue Create(LockTemplate template, LockPlaceholder placeholder, EndpointBindings bindings)
     {
-        var (route, path) = (bindings.Route, placeholder.Path);
+        var route = bindings.Route;
+        var path = placeholder.Path;
         var isInRoute = bindings.IsInRoute(path);
         if (placeholder.Source is null)
         {
@@ -94,7 +98,13 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
         return StringValues.Empty;
     }
 
-    private string GetText(RawValue sent) => string.IsNullOrWhiteSpace(sent.Text) ? sent.Text : handlerValue.Binding?.GetText(sent) ?? sent.Text;
+    private string GetText(RawValue sent)
+    {
+        if (string.IsNullOrWhiteSpace(sent.Text) || handlerValue.Binding is not { } binding)
+            return sent.Text;
+
+        return binding.GetText(sent);
+    }
 
     // If a key has multiple values, only model binding can determine which one the handler receives.
     private string GetSingle(StringValues values) =>
@@ -106,16 +116,17 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
     {
         private readonly ValueLocation[] _binderLocations = bound.Locations;
 
-        public override bool MayComeFromForm => Array.Exists(_binderLocations, static place => place.Source is "form");
+        public override bool MayComeFromForm => Array.Exists(_binderLocations, static location => location.Source is "form");
 
         public override PlaceholderValue Read(HttpContext context, RequestBody body)
         {
-            var (place, values) = FindFirst(placeholderLocations, context.Request, body.Form);
+            var (sentLocation, values) = FindFirst(placeholderLocations, context.Request, body.Form);
 
             // A selected checkbox also sends the value of its hidden field.
             var sent = isMvc && values is ["true", "false"] ? "true" : GetSingle(values);
-            var (preferred, found) = FindFirst(_binderLocations, context.Request, body.Form);
-            if ((preferred ?? place) is not { } location)
+            var (preferredLocation, found) = FindFirst(_binderLocations, context.Request, body.Form);
+            var location = preferredLocation ?? sentLocation;
+            if (location is null)
                 return default;
 
             var culture = isMvc ? location.GetMvcCulture(body.Form) : CultureInfo.InvariantCulture;
@@ -124,12 +135,12 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
             return new PlaceholderValue(string.IsNullOrWhiteSpace(text) ? sent : text, sent, IsOtherValue: preferredText != sent);
         }
 
-        private static (ValueLocation? Place, StringValues Values) FindFirst(ValueLocation[] places, HttpRequest request, IFormCollection? form)
+        private static (ValueLocation? Location, StringValues Values) FindFirst(ValueLocation[] locations, HttpRequest request, IFormCollection? form)
         {
-            foreach (var place in places)
+            foreach (var location in locations)
             {
-                if (place.Read(request, form) is { Count: > 0 } values)
-                    return (place, values);
+                if (location.Read(request, form) is { Count: > 0 } values)
+                    return (location, values);
             }
 
             return default;

@@ -12,6 +12,7 @@ internal sealed record ValueLocation(string Source, string Key)
     private readonly PlaceholderSource? _source = PlaceholderSources.Find(Source);
 
 #pragma warning disable CS8524 // Without a default arm, the compiler reports a new source that is missing here.
+    /// <summary>Returns the values of the key, which are empty if the request doesn't have it.</summary>
     /// <param name="request">The request.</param>
     /// <param name="form">The form of the request, or null if it wasn't read.</param>
     public StringValues Read(HttpRequest request, IFormCollection? form) => _source switch

@@ -103,7 +103,7 @@ public sealed class IdempotencyStartupTests
     {
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => IdempotentApp.StartAsync(app => app.MapRazorPages(), services: OnlyPages.Add("/Wrong/Repeated")));
 
-        failure.Message.ShouldContain("The handler RepeatedModel.OnPost of the page '/Wrong/Repeated' cannot be [Idempotent] by itself");
+        failure.Message.ShouldContain("The handler RepeatedModel.OnPost of the page '/Wrong/Repeated' cannot be [Idempotent] individually");
         failure.Message.ShouldContain("Put [Idempotent] on the page model");
     }
 

@@ -50,6 +50,7 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
     /// <summary>Gets the status without headers or a body, which is all that is stored of a forwarded or truncated response.</summary>
     public StoredResponse WithoutBody => new(_innerHead.StatusCode, [], Body: null);
 
+    /// <summary>Replaces the response features of the request, so that the response is buffered until <see cref="RestoreFeatures"/> is called.</summary>
     /// <param name="context">The request.</param>
     /// <param name="maxBytes">The maximum size of a buffered body.</param>
     /// <param name="onStream">
@@ -87,11 +88,7 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
         if (IsForwarded)
             return WithoutBody;
 
-        // Skip headers that outer middleware set, because it also sets them for a replay. The content security policy is always stored, because its
-        // nonce must match the one in the body.
-        var headers = _innerHead.Headers.Where(header =>
-            header.Key.StartsWith(HeaderNames.ContentSecurityPolicy, StringComparison.OrdinalIgnoreCase)
-            || (!ConnectionHeaders.Contains(header.Key) && !(_originalHeaders.TryGetValue(header.Key, out var before) && before == header.Value)));
+        var headers = _innerHead.Headers.Where(ShouldStoreHeader);
         return new StoredResponse(_innerHead.StatusCode, [.. headers], _stream.BufferedBytes);
     }
 
@@ -110,5 +107,18 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
         _innerHead.Headers.Clear();
         foreach (var (name, value) in _originalHeaders)
             _innerHead.Headers[name] = value;
+    }
+
+    private bool ShouldStoreHeader(KeyValuePair<string, StringValues> header)
+    {
+        // The content security policy is always stored, because its nonce must match the one in the body.
+        if (header.Key.StartsWith(HeaderNames.ContentSecurityPolicy, StringComparison.OrdinalIgnoreCase))
+            return true;
+        if (ConnectionHeaders.Contains(header.Key))
+            return false;
+
+        // Outer middleware also sets its headers for a replay.
+        var isFromOuterMiddleware = _originalHeaders.TryGetValue(header.Key, out var originalValue) && originalValue == header.Value;
+        return !isFromOuterMiddleware;
     }
 }

@@ -79,7 +79,11 @@ internal sealed class CapturedResponseFeature(IHttpResponseFeature inner, bool f
     public void TransferCallbacks()
     {
         if (!inner.HasStarted)
-            _starting.ForEach(starting => inner.OnStarting(starting.Callback, starting.State));
+        {
+            foreach (var (callback, state) in _starting)
+                inner.OnStarting(callback, state);
+        }
+
         _starting.Clear();
     }
 

@@ -23,6 +23,7 @@ internal static class PartialResponseGuard
         }
     };
 
+    /// <summary>Freezes the status of a captured response if the handler has thrown after its first write.</summary>
     /// <param name="context">The request.</param>
     /// <param name="failure">The exception that the handler threw, or null if it succeeded.</param>
     public static void OnHandlerCompleted(HttpContext context, Exception? failure)

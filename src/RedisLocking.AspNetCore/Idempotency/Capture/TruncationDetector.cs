@@ -9,6 +9,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// </summary>
 internal static class TruncationDetector
 {
+    /// <summary>Determines whether the body is incomplete, based on its declared length, its JSON syntax, or the cancellation of the request.</summary>
     /// <param name="response">The captured response.</param>
     /// <param name="length">The content length that the endpoint declared, if any.</param>
     /// <param name="canceledBeforeStart">Whether the request was already canceled when the response started.</param>

@@ -54,7 +54,8 @@ internal static class ResponseRules
             { Response: null } when outcome.IsLost || state.IsSuppressed => (IdempotencyResults.Lost, ResponseProblem.Outdated),
             { Response: null } => (IdempotencyResults.Executed, ResponseProblem.Aborted),
             { Reply: StoreReply.Rejected } => (IdempotencyResults.Lost, ResponseProblem.Outdated),
-            _ => (IdempotencyResults.Executed, reply is ClientResponse.Gone or ClientResponse.Unavailable ? ResponseProblem.Truncated : ResponseProblem.None),
+            _ when reply is ClientResponse.Gone or ClientResponse.Unavailable => (IdempotencyResults.Executed, ResponseProblem.Truncated),
+            _ => (IdempotencyResults.Executed, ResponseProblem.None),
         };
 
         // With AtMostOnce, the work never runs twice, regardless of where the response is stored.

@@ -72,9 +72,17 @@ internal readonly record struct ResponseState(ResponseStage Stage, DiscardReason
 
     public bool IsInTransaction => Copy is DataCopy.FencedResponse or DataCopy.FencedStatus;
 
-    private bool IsConsistent =>
-        IsSuppressed == (Reason is DiscardReason.Outdated or DiscardReason.Outage)
-        && (IsInTransaction ? Stage is ResponseStage.Committing or ResponseStage.Committed or ResponseStage.Suppressed : Stage is not ResponseStage.Committing);
+    private bool IsConsistent
+    {
+        get
+        {
+            var isReasonValid = IsSuppressed == (Reason is DiscardReason.Outdated or DiscardReason.Outage);
+            var isStageValid = IsInTransaction
+                ? Stage is ResponseStage.Committing or ResponseStage.Committed or ResponseStage.Suppressed
+                : Stage is not ResponseStage.Committing;
+            return isReasonValid && isStageValid;
+        }
+    }
 
     public ResponseState BeginHandler() => Stage switch
     {
@@ -110,7 +118,13 @@ internal readonly record struct ResponseState(ResponseStage Stage, DiscardReason
         _ => false,
     };
 
-    private ResponseState MoveTo(ResponseState next) => AssertionsEnabled && !(IsValidTransition(Stage, next.Stage) && next.IsConsistent)
-        ? throw new UnreachableException($"Invalid response state transition from {this} to {next}.")
-        : next;
+    private ResponseState MoveTo(ResponseState next)
+    {
+        if (!AssertionsEnabled)
+            return next;
+        if (!IsValidTransition(Stage, next.Stage) || !next.IsConsistent)
+            throw new UnreachableException($"Invalid response state transition from {this} to {next}.");
+
+        return next;
+    }
 }

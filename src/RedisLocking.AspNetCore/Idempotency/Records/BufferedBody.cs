@@ -77,7 +77,8 @@ internal sealed class BufferedBody
     /// <exception cref="InvalidRequestException">The body exceeds the limit.</exception>
     public async ValueTask<byte[]> ToArrayAsync()
     {
-        var bytes = new byte[await GetLengthAsync().ConfigureAwait(false)];
+        var length = await GetLengthAsync().ConfigureAwait(false);
+        var bytes = new byte[length];
         await Rewind().ReadExactlyAsync(bytes, CancellationToken.None).ConfigureAwait(false);
         return bytes;
     }

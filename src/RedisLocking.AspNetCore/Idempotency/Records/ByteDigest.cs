@@ -22,8 +22,12 @@ internal static class ByteDigest
         using var block = new RentedBlock(reservedBytes: boundary.Length);
         var pending = 0;
         body.Rewind();
-        while (await body.ReadAsync(block.Bytes.AsMemory(pending)).ConfigureAwait(false) is var read and > 0)
+        while (true)
         {
+            var read = await body.ReadAsync(block.Bytes.AsMemory(pending)).ConfigureAwait(false);
+            if (read == 0)
+                break;
+
             var remainder = AppendWithoutBoundaries(digest, block.Bytes.AsSpan(0, pending + read), boundary);
             remainder.CopyTo(block.Bytes);
             pending = remainder.Length;
@@ -33,11 +37,18 @@ internal static class ByteDigest
         return [Version, .. digest.GetHashAndReset()];
     }
 
-    /// <summary>Returns the last bytes of the block, which aren't appended yet because they might be the start of a boundary.</summary>
+    /// <summary>
+    /// Appends a block to the digest without the text of its boundaries. Returns the last bytes, which aren't appended yet because they might be the
+    /// start of a boundary.
+    /// </summary>
     private static ReadOnlySpan<byte> AppendWithoutBoundaries(IncrementalHash digest, ReadOnlySpan<byte> block, ReadOnlySpan<byte> boundary)
     {
-        while (!boundary.IsEmpty && block.IndexOf(boundary) is var next and >= 0)
+        while (!boundary.IsEmpty)
         {
+            var next = block.IndexOf(boundary);
+            if (next < 0)
+                break;
+
             digest.AppendData(block[..next]);
             digest.AppendData("--"u8);
             block = block[(next + boundary.Length)..];

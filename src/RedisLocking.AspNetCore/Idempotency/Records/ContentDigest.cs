@@ -33,7 +33,8 @@ internal sealed class ContentDigest
         var digest = new ContentDigest(hash);
 
         // Parts that were added before a syntax error remain in the hash. Stored digests depend on that.
-        if (!await digest.TryAddBodyAsync(request, body, tokenField).ConfigureAwait(false))
+        var isParsed = await digest.TryAddBodyAsync(request, body, tokenField).ConfigureAwait(false);
+        if (!isParsed)
             await digest.AddAsync('B', body.Rewind(), length).ConfigureAwait(false);
         digest.Add('P', $"{request.PathBase}{request.Path}");
         digest.AddPairs('Q', request.QueryString.Value, except: null);
@@ -61,8 +62,12 @@ internal sealed class ContentDigest
         try
         {
             var reader = new MultipartReader(boundary, body);
-            while (await reader.ReadNextSectionAsync(CancellationToken.None).ConfigureAwait(false) is { } section)
+            while (true)
             {
+                var section = await reader.ReadNextSectionAsync(CancellationToken.None).ConfigureAwait(false);
+                if (section is null)
+                    break;
+
                 await section.Body.DrainAsync(CancellationToken.None).ConfigureAwait(false);
                 lengths.Add((int)section.Body.Length);
             }
@@ -79,11 +84,13 @@ internal sealed class ContentDigest
     {
         if (FindBoundary(request) is { } boundary)
             return await TryAddSectionsAsync(boundary, body, tokenField).ConfigureAwait(false);
-        if (FormBody.IsForm(request))
-            return TryAddForm(await body.ToArrayAsync().ConfigureAwait(false), tokenField);
-        if (request.HasJsonContentType())
-            return TryAddJson(await body.ToArrayAsync().ConfigureAwait(false));
-        return false;
+
+        var isForm = FormBody.IsForm(request);
+        if (!isForm && !request.HasJsonContentType())
+            return false;
+
+        var bytes = await body.ToArrayAsync().ConfigureAwait(false);
+        return isForm ? TryAddForm(bytes, tokenField) : TryAddJson(bytes);
     }
 
     private bool TryAddForm(byte[] body, string tokenField)
@@ -103,7 +110,11 @@ internal sealed class ContentDigest
         var pairs = new List<(string Name, string Value)>();
         foreach (var pair in new QueryStringEnumerable(text))
             pairs.Add((pair.DecodeName().ToString(), pair.DecodeValue().ToString()));
-        foreach (var (name, value) in pairs.Where(pair => pair.Name != except).OrderBy(static pair => pair.Name, StringComparer.OrdinalIgnoreCase))
+
+        var sortedPairs = pairs
+            .Where(pair => pair.Name != except)
+            .OrderBy(static pair => pair.Name, StringComparer.OrdinalIgnoreCase);
+        foreach (var (name, value) in sortedPairs)
         {
             Add(kind, name);
             Add('=', value);
@@ -154,7 +165,10 @@ internal sealed class ContentDigest
         {
             case JsonValueKind.Object:
                 Add('{', []);
-                foreach (var (index, member) in json.EnumerateObject().Index().OrderBy(static member => member.Item.Name, StringComparer.OrdinalIgnoreCase))
+                var sortedMembers = json.EnumerateObject()
+                    .Index()
+                    .OrderBy(static member => member.Item.Name, StringComparer.OrdinalIgnoreCase);
+                foreach (var (index, member) in sortedMembers)
                 {
                     Add(':', member.Name);
                     if (member.Name.StartsWith('$'))
@@ -202,11 +216,18 @@ internal sealed class ContentDigest
     {
         AddHeader(kind, length);
         using var block = new RentedBlock();
-        while (await part.ReadAsync(block.Bytes, CancellationToken.None).ConfigureAwait(false) is var read and > 0)
+        while (true)
+        {
+            var read = await part.ReadAsync(block.Bytes, CancellationToken.None).ConfigureAwait(false);
+            if (read == 0)
+                return;
+
             _hash.AppendData(block.Bytes, 0, read);
+        }
     }
 
-    // Each part is preceded by its kind and its length, so that different requests produce different bytes.
+    // Each part is preceded by its kind and its length, so that different requests produce different bytes. The kinds are B (raw body), P (path),
+    // Q (query name), F (form field name), M (multipart headers), and = (value). The other punctuation marks identify the parts of a JSON body.
     private void AddHeader(char kind, int length)
     {
         Span<byte> header = [(byte)kind, 0, 0, 0, 0];

@@ -22,7 +22,9 @@ internal sealed class EndpointIdentity
     public EndpointIdentity(string application, Endpoint endpoint, IEnumerable<Endpoint> all)
     {
         var route = EndpointLocks.GetRawRoute(endpoint);
-        var twins = all.Where(other => EndpointLocks.GetRawRoute(other) == route && ShareMethod(endpoint, other)).ToLookup(Describe, StringComparer.Ordinal);
+        var twins = all
+            .Where(other => EndpointLocks.GetRawRoute(other) == route && ShareMethod(endpoint, other))
+            .ToLookup(Describe, StringComparer.Ordinal);
         _application = application;
         _name = GetName(endpoint);
         _twins = [.. twins.SelectMany(static described => described).Select(GetName).Where(name => name != _name)];
@@ -30,8 +32,13 @@ internal sealed class EndpointIdentity
         HasLookalike = twins[Describe(endpoint)].Skip(1).Any();
 
         // Twins with the same description are distinguished only by their order, and only if they have different handlers.
-        string GetName(Endpoint candidate) =>
-            $"{Describe(candidate)} {Math.Max(0, twins[Describe(candidate)].Select(FindHandler).Distinct().ToList().IndexOf(FindHandler(candidate)))}";
+        string GetName(Endpoint candidate)
+        {
+            var description = Describe(candidate);
+            var handlers = twins[description].Select(FindHandler).Distinct().ToList();
+            var position = Math.Max(0, handlers.IndexOf(FindHandler(candidate)));
+            return $"{description} {position}";
+        }
     }
 
     /// <summary>Gets the part of a record name that is specific to this endpoint. If there are no twins, renaming the handler doesn't change it.</summary>
@@ -58,9 +65,14 @@ internal sealed class EndpointIdentity
     private static MethodInfo? FindHandler(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<MethodInfo>() ?? endpoint.Metadata.GetMetadata<ControllerActionDescriptor>()?.MethodInfo;
 
-    private static bool ShareMethod(Endpoint candidate, Endpoint other) =>
-        GetHttpMethods(candidate) is not [_, ..] methods || GetHttpMethods(other) is not [_, ..] others
-        || methods.Intersect(others, StringComparer.OrdinalIgnoreCase).Any();
+    private static bool ShareMethod(Endpoint candidate, Endpoint other)
+    {
+        // An endpoint that lists no HTTP methods serves all of them.
+        if (GetHttpMethods(candidate) is not [_, ..] methods || GetHttpMethods(other) is not [_, ..] otherMethods)
+            return true;
+
+        return methods.Intersect(otherMethods, StringComparer.OrdinalIgnoreCase).Any();
+    }
 
     private static IReadOnlyList<string>? GetHttpMethods(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods;
 }

@@ -18,6 +18,7 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
     /// <summary>Gets a value indicating whether only the browser that sent the request can receive its stored response.</summary>
     public bool IsScopedToBrowser { get; private init; }
 
+    /// <summary>Buffers the body of the request, and computes the names and digests of its records.</summary>
     /// <exception cref="InvalidRequestException">The body is larger than the policy allows.</exception>
     /// <exception cref="InvalidOperationException">Other middleware has already read the form and consumed the body.</exception>
     public static async ValueTask<IdempotentRequest> ReadAsync(

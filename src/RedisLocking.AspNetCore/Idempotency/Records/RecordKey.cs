@@ -11,6 +11,8 @@ internal sealed class RecordKey
 {
     private const int NonceSize = 12;
     private const int TagSize = 16;
+    private const int RecordNameSize = 16;
+    private const int SecretSize = 32;
 
     private readonly byte[] _keyMaterial;
 
@@ -18,18 +20,20 @@ internal sealed class RecordKey
     public RecordKey(string keyMaterial)
     {
         _keyMaterial = Encoding.UTF8.GetBytes(keyMaterial);
-        RecordName = Convert.ToHexStringLower(HKDF.DeriveKey(HashAlgorithmName.SHA256, _keyMaterial, outputLength: 16, info: "place"u8.ToArray()));
+        var nameBytes = HKDF.DeriveKey(HashAlgorithmName.SHA256, _keyMaterial, RecordNameSize, info: "place"u8.ToArray());
+        RecordName = Convert.ToHexStringLower(nameBytes);
     }
 
     /// <summary>Gets the name of the record, which consists of 32 hexadecimal digits.</summary>
     public string RecordName { get; }
 
     // Derived on first use, because a record without a response doesn't need it.
-    private byte[] Secret => field ??= HKDF.DeriveKey(HashAlgorithmName.SHA256, _keyMaterial, outputLength: 32, info: "secret"u8.ToArray());
+    private byte[] Secret => field ??= HKDF.DeriveKey(HashAlgorithmName.SHA256, _keyMaterial, SecretSize, info: "secret"u8.ToArray());
 
     /// <summary>Creates a keyed hash for the request's content, which only a caller with the same key can compute.</summary>
     public IncrementalHash CreateDigest() => IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, Secret);
 
+    /// <summary>Encrypts the data with AES-GCM. The result consists of the nonce, the tag, and the ciphertext.</summary>
     public byte[] Encrypt(ReadOnlySpan<byte> plaintext)
     {
         var encrypted = new byte[NonceSize + TagSize + plaintext.Length];
@@ -40,6 +44,7 @@ internal sealed class RecordKey
         return encrypted;
     }
 
+    /// <summary>Decrypts the result of <see cref="Encrypt"/>.</summary>
     /// <exception cref="CryptographicException">The data wasn't encrypted with this key.</exception>
     public byte[] Decrypt(ReadOnlySpan<byte> encrypted)
     {

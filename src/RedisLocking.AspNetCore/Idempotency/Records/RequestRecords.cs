@@ -15,7 +15,10 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
     public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken)
     {
         if (responseStore is not ILockingResponseStore combinedStore)
-            return new KeyAttempt(await mutex.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false), Records: null);
+        {
+            var lease = await mutex.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
+            return new KeyAttempt(lease, Records: null);
+        }
 
         var shared = CreateRecordToBegin(request.Shared);
         var scoped = CreateRecordToBegin(request.Scoped);
@@ -26,7 +29,13 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
     /// <exception cref="InvalidDataException">A stored response can't be read.</exception>
     public async Task<Verdict> FindAsync(AnswerRecord?[]? records, CancellationToken cancellationToken)
     {
-        records ??= await Task.WhenAll(FindAsync(request.Shared, cancellationToken), FindAsync(request.Scoped, cancellationToken)).ConfigureAwait(false);
+        if (records is null)
+        {
+            var findShared = FindAsync(request.Shared, cancellationToken);
+            var findScoped = FindAsync(request.Scoped, cancellationToken);
+            records = await Task.WhenAll(findShared, findScoped).ConfigureAwait(false);
+        }
+
         return Evaluate(records[0], records[1]) switch
         {
             null or Verdict.Replay { Response.IsOutcomeUnknown: true } => new Verdict.Busy(),
@@ -45,7 +54,8 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
             records = await Task.WhenAll(beginShared, beginScoped).ConfigureAwait(false);
         }
 
-        var (shared, scopedRecord) = (records[0]!, records[1]!);
+        var shared = records[0]!;
+        var scopedRecord = records[1]!;
         var verdict = Evaluate(shared, scopedRecord);
         if (verdict is null && shared.Answer is null && !shared.IsOf(request.Shared.Content))
         {
@@ -55,9 +65,15 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
             verdict = Evaluate(shared, scopedRecord);
         }
 
-        var (record, address) = shared.Answer is null ? (shared, request.Shared) : (scopedRecord, request.Scoped);
+        if (verdict is not null)
+            return verdict;
+
+        // If the shared record already has a response, it belongs to another endpoint.
+        var usesSharedRecord = shared.Answer is null;
+        var record = usesSharedRecord ? shared : scopedRecord;
+        var address = usesSharedRecord ? request.Shared : request.Scoped;
         var isNewestRequest = record.Token == token && scopedRecord.Token <= token;
-        return verdict ?? (isNewestRequest ? new Verdict.Run(address) : new Verdict.Busy());
+        return isNewestRequest ? new Verdict.Run(address) : new Verdict.Busy();
 
         async Task<AnswerRecord> BeginAsync(RecordAddress recordAddress, ReadOnlyMemory<byte> content) =>
             await responseStore.BeginAsync(recordAddress.Name, token, content, keepFor, cancellationToken).ConfigureAwait(false);
@@ -71,12 +87,18 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
             return isSameContent ? new Verdict.Replay(scopedResponse) : new Verdict.Reused();
 
         var isSameBytes = shared?.IsOf(request.Shared.Content) ?? false;
-        if (request.Shared.ReadResponse(shared) is { } response && (response.Origin is null || !request.Identity.IsTwin(response.Origin)))
-            return isSameBytes || response.Origin?.Content == request.Origin.Content ? new Verdict.Replay(response) : new Verdict.Reused();
+        if (request.Shared.ReadResponse(shared) is { } response && !IsFromTwin(response))
+        {
+            var isSameRequest = isSameBytes || response.Origin?.Content == request.Origin.Content;
+            return isSameRequest ? new Verdict.Replay(response) : new Verdict.Reused();
+        }
 
         // Each replay renews the endpoint-scoped record, so it can outlive the response. It must not then reject the next use of the key.
-        return isSameContent || (isSameBytes && shared!.Answer is null) ? null : new Verdict.Reused();
+        var isKeyAvailable = isSameContent || (isSameBytes && shared!.Answer is null);
+        return isKeyAvailable ? null : new Verdict.Reused();
     }
+
+    private bool IsFromTwin(StoredResponse response) => response.Origin is not null && request.Identity.IsTwin(response.Origin);
 
     private RecordToBegin CreateRecordToBegin(RecordAddress recordAddress) => new(recordAddress.Name, recordAddress.Content, keepFor);
 

@@ -71,6 +71,7 @@ internal sealed record StoredResponse(int Status, IReadOnlyList<KeyValuePair<str
         return stream.GetBuffer().AsSpan(0, (int)stream.Length);
     }
 
+    /// <summary>Reads a response that <see cref="Serialize"/> has written.</summary>
     /// <exception cref="InvalidDataException">The data is truncated or has an unknown format, possibly from a later version.</exception>
     public static StoredResponse Deserialize(byte[] bytes)
     {
@@ -78,22 +79,26 @@ internal sealed record StoredResponse(int Status, IReadOnlyList<KeyValuePair<str
         using var reader = new BinaryReader(stream, Encoding.UTF8);
         try
         {
-            if (reader.ReadByte() is var version && version != Version)
+            var version = reader.ReadByte();
+            if (version != Version)
                 throw new InvalidDataException($"The stored response has format version {version}, but this process reads only version {Version}.");
 
             var status = reader.ReadUInt16();
-            var headers = new KeyValuePair<string, StringValues>[reader.Read7BitEncodedInt()];
+            var headerCount = reader.Read7BitEncodedInt();
+            var headers = new KeyValuePair<string, StringValues>[headerCount];
             for (var index = 0; index < headers.Length; index++)
             {
                 var name = reader.ReadString();
-                var values = new string[reader.Read7BitEncodedInt()];
-                for (var value = 0; value < values.Length; value++)
-                    values[value] = reader.ReadString();
+                var valueCount = reader.Read7BitEncodedInt();
+                var values = new string[valueCount];
+                for (var valueIndex = 0; valueIndex < values.Length; valueIndex++)
+                    values[valueIndex] = reader.ReadString();
                 headers[index] = new(name, values);
             }
 
             var origin = headers is [.., var last] ? ResponseOrigin.FromHeaderName(last.Key) : null;
-            var body = reader.ReadBoolean() ? bytes.AsMemory((int)stream.Position) : default(ReadOnlyMemory<byte>?);
+            var hasBody = reader.ReadBoolean();
+            var body = hasBody ? bytes.AsMemory((int)stream.Position) : default(ReadOnlyMemory<byte>?);
             return new StoredResponse(status, origin is null ? headers : headers[..^1], body) { Origin = origin };
         }
         catch (EndOfStreamException exception)

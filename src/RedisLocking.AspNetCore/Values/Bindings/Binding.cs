@@ -53,13 +53,24 @@ internal sealed class Binding
     }
 
     /// <summary>Gets the canonical text of a raw value. A value that can't be parsed is returned unchanged.</summary>
-    public string GetText(RawValue raw) => TryParse(raw) is { } value ? GetText(value, raw.IsJsonLiteral) ?? raw.Text : raw.Text;
+    public string GetText(RawValue raw)
+    {
+        if (TryParse(raw) is not { } value)
+            return raw.Text;
+
+        return GetText(value, raw.IsJsonLiteral) ?? raw.Text;
+    }
 
     /// <summary>Gets the canonical text of a bound value, or null if no text identifies it.</summary>
     public string? GetBoundText(object value) => GetText(value, isJsonLiteral: null);
 
-    private static bool IsBuiltIn(Type type) =>
-        type.IsEnum || type.IsPrimitive || type == typeof(string) || (type.Assembly == typeof(object).Assembly && type.IsAssignableTo(typeof(IFormattable)));
+    private static bool IsBuiltIn(Type type)
+    {
+        if (type.IsEnum || type.IsPrimitive || type == typeof(string))
+            return true;
+
+        return type.Assembly == typeof(object).Assembly && type.IsAssignableTo(typeof(IFormattable));
+    }
 
     // isJsonLiteral is null for a bound value, which the JSON might have contained as a string or as a literal.
     private string? GetText(object value, bool? isJsonLiteral)

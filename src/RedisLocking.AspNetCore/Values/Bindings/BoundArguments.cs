@@ -5,21 +5,21 @@ namespace RedisLocking.AspNetCore.Values;
 /// <summary>Contains the values that a framework has bound for a handler. Each framework sets only some of the properties.</summary>
 internal readonly record struct BoundArguments
 {
-    /// <summary>The arguments of a minimal API.</summary>
+    /// <summary>Gets the arguments of a minimal API.</summary>
     public IList<object?>? ByPosition { get; init; }
 
-    /// <summary>The arguments of a controller action or a page handler.</summary>
+    /// <summary>Gets the arguments of a controller action or a page handler.</summary>
     public IDictionary<string, object?>? ByName { get; init; }
 
-    /// <summary>The object with bound properties: a controller, a page model, or a FastEndpoints request.</summary>
+    /// <summary>Gets the object with bound properties: a controller, a page model, or a FastEndpoints request.</summary>
     public object? Owner { get; init; }
 
-    /// <summary>The page handler that was selected.</summary>
+    /// <summary>Gets the page handler that was selected.</summary>
     public object? PageHandler { get; init; }
 
-    /// <summary>The model state, which indicates the keys that MVC found in the request.</summary>
+    /// <summary>Gets the model state, which indicates the keys that MVC found in the request.</summary>
     public ModelStateDictionary? ModelState { get; init; }
 
-    /// <summary>Whether the arguments were already checked before the application's action filters or page filters ran.</summary>
+    /// <summary>Gets a value indicating whether the arguments were already checked before the application's action filters or page filters ran.</summary>
     public bool IsAfterFilters { get; init; }
 }

@@ -12,7 +12,7 @@ internal sealed class BoundInput(HandlerInput input, Binding binding, string[] k
 {
     private readonly object? _default = GetDefault(input.Type);
 
-    /// <summary>Whether the input is a top-level value rather than a property of a model.</summary>
+    /// <summary>Gets a value indicating whether the input is a top-level value rather than a property of a model.</summary>
     public bool IsParameter => keys is [_];
 
     public bool AppliesTo(BoundArguments arguments) => input.PageHandler is null || input.PageHandler == arguments.PageHandler;
@@ -24,12 +24,19 @@ internal sealed class BoundInput(HandlerInput input, Binding binding, string[] k
     {
         var value = TryRead(arguments);
         if (value is ListElements list)
-            return list.Items.Select(GetText).OfType<string>().Distinct(StringComparer.Ordinal).ToArray();
+        {
+            return list.Items
+                .Select(GetText)
+                .OfType<string>()
+                .Distinct(StringComparer.Ordinal)
+                .ToArray();
+        }
+
         if (value is null)
             return StringValues.Empty;
 
         // Model binding leaves the default if it finds no value. Treat that as missing, or all such requests would share one lock.
-        var isUnset = value.Equals(_default) && !(WasFound(arguments) ?? mayBeSent);
+        var isUnset = value.Equals(_default) && !WasSent(arguments, mayBeSent);
         return isUnset ? StringValues.Empty : new StringValues(GetText(value));
     }
 
@@ -43,9 +50,14 @@ internal sealed class BoundInput(HandlerInput input, Binding binding, string[] k
     private static object? GetDefault(Type type) =>
         type.IsValueType && Nullable.GetUnderlyingType(type) is null ? RuntimeHelpers.GetUninitializedObject(type) : null;
 
-    // Returns null if the model state can't show whether the value was sent.
-    private bool? WasFound(BoundArguments arguments) =>
-        keys is [] || arguments.ModelState is not { } modelState ? null : keys.Any(key => modelState[key] is { AttemptedValue: [_, ..], Errors: [] });
+    private bool WasSent(BoundArguments arguments, bool mayBeSent)
+    {
+        // Only MVC has a model state, and a property of a JSON body has no keys to look up in it.
+        if (keys is [] || arguments.ModelState is not { } modelState)
+            return mayBeSent;
+
+        return keys.Any(key => modelState[key] is { AttemptedValue: [_, ..], Errors: [] });
+    }
 
     private object? TryRead(BoundArguments arguments)
     {

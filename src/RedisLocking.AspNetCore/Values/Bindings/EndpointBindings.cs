@@ -54,7 +54,7 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
     public bool IsMvc { get; } = endpoint.Metadata.GetMetadata<ActionDescriptor>() is not null;
 
-    /// <summary>Whether MVC filters run after the values are first read, and before they're checked.</summary>
+    /// <summary>Gets a value indicating whether MVC filters run after the values are first read, and before they're checked.</summary>
     public bool IsCheckedAfterMvcFilters => IsMvc && endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is not null;
 
     public LockingOptions Locking => GetOptions<LockingOptions>();
@@ -78,6 +78,7 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
     /// <summary>Determines whether the route might have the value. That's always the case if the route is unknown until a request arrives.</summary>
     public bool IsInRoute(string name) => Route is null || Route.GetParameter(name) is not null || Route.RequiredValues.ContainsKey(name);
 
+    /// <summary>Determines how the handler receives the value at a path in the JSON body.</summary>
     public HandlerValue FindInBody(string path)
     {
         if (Array.Find(_inputs, static input => input is { Source: "body", HasCustomBinder: false }) is not { } body)
@@ -95,11 +96,15 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         return found with { Binding = prediction == Binding.NotInModel ? null : prediction };
     }
 
+    /// <summary>Determines how the handler receives a route, query, header, or form value.</summary>
     /// <param name="key">The name of the value.</param>
     /// <param name="sources">The sources that the placeholder reads, in order.</param>
     public HandlerValue Find(string key, params string[] sources)
     {
-        var matches = sources.SelectMany(source => _inputs.Select(input => input.Find(source, key))).OfType<(HandlerInput Input, string[] Keys)>().ToList();
+        var matches = sources
+            .SelectMany(source => _inputs.Select(input => input.Find(source, key)))
+            .OfType<(HandlerInput Input, string[] Keys)>()
+            .ToList();
         BoundInput[] bound =
         [
             .. from match in matches
@@ -136,11 +141,14 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
     private bool HasInput(string source, string key) => _inputs.Any(input => input.Find(source, key) is not null);
 
     // With UseMvc, the route of an action is known only if it's an attribute route.
-    private bool MayBeInRoute(string name) =>
-        Route is null && endpoint.Metadata.GetMetadata<ActionDescriptor>() is { AttributeRouteInfo.Template: { } template } action
-            ? action.RouteValues.ContainsKey(name)
-                || template.Replace("*", "", StringComparison.Ordinal).Contains('{' + name, StringComparison.OrdinalIgnoreCase)
-            : IsInRoute(name);
+    private bool MayBeInRoute(string name)
+    {
+        if (Route is not null || endpoint.Metadata.GetMetadata<ActionDescriptor>() is not { AttributeRouteInfo.Template: { } template } action)
+            return IsInRoute(name);
+
+        return action.RouteValues.ContainsKey(name)
+            || template.Replace("*", "", StringComparison.Ordinal).Contains('{' + name, StringComparison.OrdinalIgnoreCase);
+    }
 
     private static Type GetValueType(HandlerInput input) => Nullable.GetUnderlyingType(input.Type) ?? input.Type;
 
@@ -195,7 +203,10 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         if (Route?.RequiredValues.ContainsKey(name) is true)
             return Binding.Verbatim;
 
-        var type = Route?.GetParameter(name)?.ParameterPolicies.Select(static policy => GetValueType(policy.Content)).OfType<Type>().FirstOrDefault();
+        var type = Route?.GetParameter(name)?.ParameterPolicies
+            .Select(static policy => GetValueType(policy.Content))
+            .OfType<Type>()
+            .FirstOrDefault();
         return type is null ? null : CreateTextBinding(type, TextParsers.Find(type));
     }
 

@@ -19,7 +19,7 @@ internal sealed class FastEndpoint(object definition)
 
     public Type? Request => GetProperty(definition, "ReqDtoType") as Type;
 
-    /// <summary>Gets whether a validation failure prevents the handler from running.</summary>
+    /// <summary>Gets a value indicating whether a validation failure prevents the handler from running.</summary>
     public bool StopsAtFailures => GetProperty(definition, "ThrowIfValidationFails") is true;
 
     /// <summary>Gets the internal list of pre-processors. The public API can't add to it after the endpoint is mapped.</summary>

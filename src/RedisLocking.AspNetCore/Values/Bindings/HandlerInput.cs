@@ -21,7 +21,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     /// <summary>Gets the function that returns the bound value. Null if the framework doesn't expose that value.</summary>
     public Func<BoundArguments, object?>? Read { get; init; }
 
-    /// <summary>Gets whether the application or another library binds the input, so that its value can't be predicted.</summary>
+    /// <summary>Gets a value indicating whether the application or another library binds the input, so that its value can't be predicted.</summary>
     public bool HasCustomBinder { get; init; }
 
     /// <summary>Gets the page handler that declares the parameter, if any.</summary>

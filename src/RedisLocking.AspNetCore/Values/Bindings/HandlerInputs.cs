@@ -43,8 +43,10 @@ internal static class HandlerInputs
         var input = new HandlerInput(name, parameter.ParameterType, GetSource(binding)) { HasCustomBinder = binding?.BinderType is not null };
         input = parameter is IPropertyInfoParameterDescriptor { PropertyInfo: var property }
             ? (input with { Read = static arguments => arguments.Owner }).ForProperty(property)
-            : input with { Read = arguments => arguments.ByName?.TryGetValue(name, out var value) is true ? value : fallback };
+            : input with { Read = ReadArgument };
         return input with { Name = binding?.BinderModelName ?? name };
+
+        object? ReadArgument(BoundArguments arguments) => arguments.ByName?.TryGetValue(name, out var value) is true ? value : fallback;
     }
 
     private static string? GetSource(BindingInfo? binding) => binding?.BindingSource?.Id switch

@@ -93,9 +93,9 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
 
         var contract = json.GetTypeInfo(input.Type);
         var lenient = TextParsers.Find(type);
-        var binding = type == typeof(string) && contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly
-            ? Binding.Verbatim
-            : Binding.Create(type, isOtherSerializer ? lenient : sent => Parse(sent, contract, lenient));
+        var isPlainString = type == typeof(string) && contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
+        Func<RawValue, object?>? parse = isOtherSerializer ? lenient : sent => Parse(sent, contract, lenient);
+        var binding = isPlainString ? Binding.Verbatim : Binding.Create(type, parse);
         var isPredictable = binding == Binding.Verbatim || !isOtherSerializer || IsSerializerIndependent(type);
         BoundInput[] bound = binding is null || input.Read is null ? [] : [new BoundInput(input, binding, keys: [])];
         return new HandlerValue(isPredictable ? binding : null, Locations: [], bound);
