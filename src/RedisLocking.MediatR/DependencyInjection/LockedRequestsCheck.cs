@@ -31,9 +31,17 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
             .OfType<InvalidOperationException>()
             .ToList();
         if (registered is not null && configuration is not null && PostProcessorsRunWithoutLock(configuration))
-            WarnAboutPostProcessors([.. types.Where(type => RegisteredRequest.HasPostProcessor(type, registered.IsService)).Select(type => type.Name)]);
-        foreach (var wrapper in errors.Count == 0 ? types.Where(type => RegisteredRequest.HasInvalidInner(type, IsRegistered)) : [])
-            Logger?.WrapsNoMessage(wrapper.Name);
+        {
+            var withPostProcessors = types.Where(type => RegisteredRequest.HasPostProcessor(type, registered.IsService));
+            WarnAboutPostProcessors([.. withPostProcessors.Select(static type => type.Name)]);
+        }
+
+        if (errors.Count == 0)
+        {
+            foreach (var wrapper in types.Where(type => RegisteredRequest.HasInvalidInner(type, IsRegistered)))
+                Logger?.WrapsNoMessage(wrapper.Name);
+        }
+
         return errors.Count switch
         {
             0 => Task.CompletedTask,

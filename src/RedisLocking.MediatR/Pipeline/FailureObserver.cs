@@ -18,7 +18,7 @@ internal sealed class FailureObserver<TRequest, TResponse>(StrongBox<bool> hasHa
     {
         var hasHandlerStarted = new StrongBox<bool>();
         return [.. behaviors.SelectMany((behavior, index) =>
-            new[] { behavior, new FailureObserver<TRequest, TResponse>(hasHandlerStarted, index == behaviors.Count - 1) })];
+            new[] { behavior, new FailureObserver<TRequest, TResponse>(hasHandlerStarted, isLast: index == behaviors.Count - 1) })];
     }
 
     public async Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)

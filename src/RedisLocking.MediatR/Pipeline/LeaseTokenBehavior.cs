@@ -29,6 +29,9 @@ internal sealed class LeaseTokenBehavior<TRequest, TResponse> : IPipelineBehavio
     {
         using var linkedSource = cancellationToken == locked.Token ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, locked.Token);
         var token = linkedSource?.Token ?? cancellationToken;
-        return await (locked.IsFenced && RunningRequest.CurrentTransaction is { } open ? open.JoinAsync(() => next(token)) : next(token)).ConfigureAwait(false);
+        if (locked.IsFenced && RunningRequest.CurrentTransaction is { } transaction)
+            return await transaction.JoinAsync(() => next(token)).ConfigureAwait(false);
+
+        return await next(token).ConfigureAwait(false);
     }
 }

@@ -55,9 +55,15 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
     /// <exception cref="LockLostException">The lease was lost, and either the loss canceled the handler or the policy is to abort.</exception>
     /// <exception cref="LockTemplateValueException">A value in the request can't be used in a lock name.</exception>
     /// <exception cref="LockHeldByFlowException">The async flow that sends the request already holds the lock.</exception>
-    public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
-        _locks is null ? next(cancellationToken) : _locks.Begin(request, FindScope(_locks), cancellationToken).HandleAsync(token => next(token), _onConflict);
+    public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
+    {
+        if (_locks is null)
+            return next(cancellationToken);
 
-    private static IServiceProvider? FindScope(MessageTypeLocks locks) =>
-        SenderScope<TRequest>.Current ?? (locks.IsFenced ? throw RegisteredRequest.CreateMissingScopeError(typeof(TRequest)) : null);
+        var scope = SenderScope<TRequest>.Current;
+        if (scope is null && _locks.IsFenced)
+            throw RegisteredRequest.CreateMissingScopeError(typeof(TRequest));
+
+        return _locks.Begin(request, scope, cancellationToken).HandleAsync(token => next(token), _onConflict);
+    }
 }

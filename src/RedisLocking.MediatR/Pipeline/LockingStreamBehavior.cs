@@ -51,7 +51,8 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
     private static async IAsyncEnumerable<TResponse> StreamLockedAsync(
         MessageTypeLocks locks, TRequest request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (var item in locks.Begin(request, SenderScope<TRequest>.Current, cancellationToken).HandleAsync(() => next()).ConfigureAwait(false))
+        var items = locks.Begin(request, SenderScope<TRequest>.Current, cancellationToken).HandleAsync(() => next());
+        await foreach (var item in items.ConfigureAwait(false))
             yield return item;
     }
 }

@@ -11,7 +11,7 @@ namespace RedisLocking.Pipeline;
 /// <summary>Decides once for each locked request type what happens if its pipeline has no behavior that acquires the lock.</summary>
 /// <param name="registrations">The application's service registrations.</param>
 /// <param name="services">The application's services.</param>
-/// <param name="supplies">True to supply the missing behavior, as <c>AddMediatRLocking</c> does; false to reject the request.</param>
+/// <param name="supplies">True to create the missing behavior, as <c>AddMediatRLocking</c> does; false to reject the request.</param>
 internal sealed class MissingBehaviors(IServiceCollection registrations, IServiceProvider services, bool supplies)
 {
     private readonly ConcurrentDictionary<Type, object?> _decisions = new();
@@ -24,8 +24,11 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
         (TLocking?)_decisions.GetOrAdd(typeof(TLocking), static (_, state) => state.Self.Decide<TBehavior, TLocking>(state.Scope), (Self: this, Scope: scope));
 
     /// <summary>Returns whether the request's pipelines include the behavior that captures the sender's service scope.</summary>
-    public bool CapturesSenderScope(Type request) => supplies || RegisteredRequest.GetBehaviorServiceTypes(request).All(behavior => registrations.Any(service =>
-        service.ServiceType == behavior && service.ImplementationType == typeof(OutermostBehavior<,>).MakeGenericType(behavior.GenericTypeArguments)));
+    public bool CapturesSenderScope(Type request) => supplies || RegisteredRequest.GetBehaviorServiceTypes(request).All(HasGuard);
+
+    private bool HasGuard(Type behavior) =>
+        registrations.Any(service =>
+            service.ServiceType == behavior && service.ImplementationType == typeof(OutermostBehavior<,>).MakeGenericType(behavior.GenericTypeArguments));
 
     // A third-party container can add behaviors or wrap them in decorators, so check both the resolved behaviors and the service collection.
     private TLocking? Decide<TBehavior, TLocking>(IServiceProvider scope)
@@ -56,7 +59,9 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
     private void ReportPrecedingBehaviors(Type request, IEnumerable<object> behaviors)
     {
         var preceding = BehaviorOrder.FindPrecedingBehaviors(behaviors);
-        if (preceding.Count > 0 && _reportedOrders.TryAdd(request, true))
+        if (preceding.Count == 0)
+            return;
+        if (_reportedOrders.TryAdd(request, true))
             services.GetService<ILoggerFactory>()?.CreateLogger(RequestLog.Category).BehaviorsPrecedeLock(string.Join(", ", preceding), request.FullName!);
     }
 

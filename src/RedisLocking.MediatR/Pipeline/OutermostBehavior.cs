@@ -6,7 +6,7 @@ using RedisLocking.Core.Attributes.Messages;
 namespace RedisLocking.Pipeline;
 
 /// <summary>
-/// Prevents a locked request from reaching its handler without the lock. If this behavior supplies the lock, it runs before all other behaviors.
+/// Prevents a locked request from reaching its handler without the lock. It can add the locking behavior if the pipeline has none.
 /// </summary>
 /// <typeparam name="TRequest">The type of the request.</typeparam>
 /// <typeparam name="TResponse">The type of the response.</typeparam>
@@ -44,19 +44,26 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
             .Skip(1)
             .ToList();
         if (rest.Count == 0)
-            return await (supplied?.Handle(request, next, cancellationToken) ?? next(cancellationToken)).ConfigureAwait(false);
+        {
+            var response = supplied is null ? next(cancellationToken) : supplied.Handle(request, next, cancellationToken);
+            return await response.ConfigureAwait(false);
+        }
 
         // Insert the lock after the exception processors, so that the application's exception handlers also receive locking exceptions.
         if (supplied is not null)
             rest.Insert(rest.TakeWhile(IsExceptionProcessor).Count(), supplied);
         rest.RemoveAll(behavior => behavior is LeaseTokenBehavior<TRequest, TResponse>);
-        if (IsFenced && rest.FindIndex(behavior => behavior is LockingBehavior<TRequest, TResponse>) is >= 0 and var locking)
-            rest = [.. rest[..locking], .. FailureObserver<TRequest, TResponse>.InsertAfterEach(rest[locking..])];
+        var lockingIndex = IsFenced ? rest.FindIndex(behavior => behavior is LockingBehavior<TRequest, TResponse>) : -1;
+        if (lockingIndex >= 0)
+            rest = [.. rest[..lockingIndex], .. FailureObserver<TRequest, TResponse>.InsertAfterEach(rest[lockingIndex..])];
         rest.Add(new LeaseTokenBehavior<TRequest, TResponse>());
+
         var mediator = new Mediator(new PipelineServiceProvider(scope, rest));
-        return request is IRequest<TResponse> withResponse
-            ? await mediator.Send(withResponse, cancellationToken).ConfigureAwait(false)
-            : (TResponse)(await mediator.Send((object)request, cancellationToken).ConfigureAwait(false))!;
+        if (request is IRequest<TResponse> withResponse)
+            return await mediator.Send(withResponse, cancellationToken).ConfigureAwait(false);
+
+        var result = await mediator.Send((object)request, cancellationToken).ConfigureAwait(false);
+        return (TResponse)result!;
     }
 
     private static bool IsExceptionProcessor(IPipelineBehavior<TRequest, TResponse> behavior) =>

@@ -25,8 +25,9 @@ internal sealed class OutermostStreamBehavior<TRequest, TResponse>(IServiceProvi
     private async IAsyncEnumerable<TResponse> HandleInScopeAsync(
         TRequest request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (var item in SenderScope<TRequest>.CreateRequest(scope).StreamAsync(HandleLocked(request, next, cancellationToken), cancellationToken)
-            .ConfigureAwait(false))
+        var runningRequest = SenderScope<TRequest>.CreateRequest(scope);
+        var items = HandleLocked(request, next, cancellationToken);
+        await foreach (var item in runningRequest.StreamAsync(items, cancellationToken).ConfigureAwait(false))
             yield return item;
     }
 

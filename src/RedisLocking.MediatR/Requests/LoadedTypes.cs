@@ -2,6 +2,7 @@ using System.Reflection;
 
 namespace RedisLocking.Requests;
 
+/// <summary>Lists the types in the loaded assemblies that might be locked requests or their handlers.</summary>
 internal static class LoadedTypes
 {
     /// <summary>Returns the types in all loaded assemblies that reference a package with locking attributes.</summary>

@@ -8,6 +8,7 @@ namespace RedisLocking.Requests;
 /// <summary>Validates the lock settings of the request types that the application handles.</summary>
 internal static class RegisteredRequest
 {
+    /// <summary>Validates the lock settings of a request type.</summary>
     /// <param name="type">The type to validate.</param>
     /// <param name="policies">The policies of the application.</param>
     /// <param name="isRegistered">A function that returns whether a service type is registered.</param>
@@ -45,6 +46,7 @@ internal static class RegisteredRequest
                 AttributeWithoutReader.GetAttributeName(type),
                 "it is a notification, which has no pipeline, so the lock would never be acquired; send a locked request from its handlers");
         }
+
         var misplaced = type.GetInterfaces()
             .Where(implemented => IsHandler(implemented) && isRegistered(implemented))
             .Select(handler => FindOnHandler(type, handler))
@@ -59,11 +61,18 @@ internal static class RegisteredRequest
     }
 
     /// <summary>Returns whether the application handles requests of this type under a lock and has a post-processor for them.</summary>
-    public static bool HasPostProcessor(Type type, Func<Type, bool> isRegistered) =>
-        IsConcrete(type) && type.HasLock()
-        && type.GetInterfaces().Any(implemented =>
-            FindHandlerServiceType(type, implemented) is { } handler && isRegistered(handler)
-            && FindResponseType(implemented) is { } response && isRegistered(typeof(IRequestPostProcessor<,>).MakeGenericType(type, response)));
+    public static bool HasPostProcessor(Type type, Func<Type, bool> isRegistered)
+    {
+        return IsConcrete(type) && type.HasLock() && type.GetInterfaces().Any(IsPostProcessed);
+
+        bool IsPostProcessed(Type implemented)
+        {
+            if (FindHandlerServiceType(type, implemented) is not { } handler || !isRegistered(handler))
+                return false;
+
+            return FindResponseType(implemented) is { } response && isRegistered(typeof(IRequestPostProcessor<,>).MakeGenericType(type, response));
+        }
+    }
 
     /// <summary>Returns the service types of the behaviors in a locked request's pipelines. For other types, the result is empty.</summary>
     public static IEnumerable<Type> GetBehaviorServiceTypes(Type type) =>
@@ -128,11 +137,18 @@ internal static class RegisteredRequest
         return definition == typeof(IStreamRequest<>) ? typeof(IStreamRequestHandler<,>).MakeGenericType(request, response) : null;
     }
 
-    public static bool IsHandler(Type implemented) =>
-        implemented.IsGenericType
-        && implemented.GetGenericTypeDefinition() is var definition
-        && (definition == typeof(IRequestHandler<>) || definition == typeof(IRequestHandler<,>)
-            || definition == typeof(IStreamRequestHandler<,>) || definition == typeof(INotificationHandler<>));
+    /// <summary>Determines whether the type is one of MediatR's handler interfaces.</summary>
+    public static bool IsHandler(Type implemented)
+    {
+        if (!implemented.IsGenericType)
+            return false;
+
+        var definition = implemented.GetGenericTypeDefinition();
+        return definition == typeof(IRequestHandler<>)
+            || definition == typeof(IRequestHandler<,>)
+            || definition == typeof(IStreamRequestHandler<,>)
+            || definition == typeof(INotificationHandler<>);
+    }
 
     private static LockedMessageException? Check(Type type, LockPolicies policies, Action<LockedMessage> validateSetup)
     {
