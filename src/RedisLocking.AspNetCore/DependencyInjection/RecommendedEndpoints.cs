@@ -32,7 +32,6 @@ internal static class RecommendedEndpoints
     }
 
     // The handler comes first, so that the application's handler of all exceptions doesn't turn a conflict into a 500.
-    // It's registered when the host is built, because a TryAdd call of the application would otherwise do nothing.
     private static void AddExceptionHandlerFirst(IServiceCollection services)
     {
         var registeredHandler = services.FirstOrDefault(static service =>
@@ -40,9 +39,6 @@ internal static class RecommendedEndpoints
         if (registeredHandler is not null)
             services.Remove(registeredHandler);
 
-        var handler = ServiceDescriptor.Singleton<IExceptionHandler, LockExceptionHandler>();
-        var earlierServices = services.ToHashSet();
-        if (!HostBuildHook.TryDefer(services, () => HostBuildHook.InsertFirst(services, earlierServices, handler)))
-            services.Insert(0, handler);
+        HostBuildHook.InsertFirst(services, [ServiceDescriptor.Singleton<IExceptionHandler, LockExceptionHandler>()]);
     }
 }

@@ -38,7 +38,7 @@ internal static class RequestGuards
     /// <summary>Replaces the guards of individual request types with open generic behaviors, which acquire the lock if no other behavior does.</summary>
     /// <remarks>
     /// Only an open generic behavior covers generic requests and assemblies that are loaded later. It would turn a later <c>TryAdd</c> by the
-    /// application into a no-op, so <c>AddRedisLocks</c> defers it until the host is built. Until then, the guards supply the lock for a service
+    /// application into a no-op, so <c>AddRedisLocks</c> defers it until the host is built. Until then, the guards acquire the lock for a service
     /// provider that the application builds early. They don't cover generic requests, or requests that have a dedicated behavior class.
     /// </remarks>
     public static void Supply(IServiceCollection services)
@@ -47,25 +47,22 @@ internal static class RequestGuards
         services.AddSingleton(provider => new MissingBehaviors(services, provider, supplies: true));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, UnreachableHandlersCheck>());
 
-        var existing = services.ToHashSet();
-        var isRecommendedSetup = existing.Any(static service => service.ServiceType == typeof(RecommendedSetUp));
-        if (isRecommendedSetup && HostBuildHook.TryDefer(services, () => AddOpenBehaviors(services, existing)))
+        // The first behavior is the outermost. Only a behavior that the application inserts at index 0 afterward precedes these.
+        ServiceDescriptor[] openBehaviors =
+        [
+            ServiceDescriptor.Transient(typeof(IPipelineBehavior<,>), typeof(OutermostBehavior<,>)),
+            ServiceDescriptor.Transient(typeof(IStreamPipelineBehavior<,>), typeof(OutermostStreamBehavior<,>)),
+        ];
+        var isRecommendedSetup = services.Any(static service => service.ServiceType == typeof(RecommendedSetUp));
+        var isDeferred = HostBuildHook.InsertFirst(
+            services, openBehaviors, allowDeferral: isRecommendedSetup, beforeInsert: () => RemoveGuards(services, static _ => true));
+        if (isDeferred)
             RemoveGuardsThatBlockTryAdd(services);
-        else
-            AddOpenBehaviors(services, existing);
     }
 
     /// <summary>Returns whether the service is implemented by one of the specified generic type definitions.</summary>
     public static bool IsOneOf(this ServiceDescriptor service, params Type[] definitions) =>
         service.ImplementationType is { IsGenericType: true } type && definitions.Contains(type.GetGenericTypeDefinition());
-
-    // The first behavior is the outermost. Only a behavior that the application inserts at index 0 afterward precedes these.
-    private static void AddOpenBehaviors(IServiceCollection services, HashSet<ServiceDescriptor> existing)
-    {
-        RemoveGuards(services, static _ => true);
-        HostBuildHook.InsertFirst(services, existing, ServiceDescriptor.Transient(typeof(IPipelineBehavior<,>), typeof(OutermostBehavior<,>)));
-        HostBuildHook.InsertFirst(services, existing, ServiceDescriptor.Transient(typeof(IStreamPipelineBehavior<,>), typeof(OutermostStreamBehavior<,>)));
-    }
 
     // A behavior class for one specific request has the same service type as the guard of that request.
     private static void RemoveGuardsThatBlockTryAdd(IServiceCollection services)

@@ -32,32 +32,37 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
     /// </summary>
     public static void Subscribe() => _ = Subscription.Value;
 
-    /// <summary>Returns false if the services don't belong to a host builder that is going to run the registration.</summary>
-    public static bool TryDefer(IServiceCollection services, Action registration)
-    {
-        var descriptor = services.LastOrDefault(static service => service.ServiceType == typeof(HostBuilderContext));
-        if (descriptor?.ImplementationInstance is not HostBuilderContext context)
-            return false;
-
-        // Only HostApplicationBuilder, which WebApplicationBuilder also uses, has a mutable configuration and exposes its services before Build.
-        var isBeforeBuild = !context.Properties.TryGetValue(StageKey, out var stage) && context.Configuration is IConfigurationManager;
-        if (!isBeforeBuild && stage is not Stage.Building)
-            return false;
-
-        Subscribe();
-        context.Properties.TryGetValue(RegistrationKey, out var earlierRegistrations);
-        context.Properties[RegistrationKey] = (Action?)earlierRegistrations + registration;
-        return true;
-    }
-
     /// <summary>
-    /// Inserts a deferred registration where it would be if it had been inserted as the first item of <paramref name="earlierServices"/>.
-    /// Only a service that the application has since inserted at index 0 precedes it.
+    /// Inserts services before all services that are currently registered. If possible, they're inserted when the host is built, so that they don't
+    /// turn a <c>TryAdd</c> call of the application into a no-op. Otherwise, they're inserted immediately.
     /// </summary>
-    public static void InsertFirst(IServiceCollection services, HashSet<ServiceDescriptor> earlierServices, ServiceDescriptor descriptor)
+    /// <param name="services">The service collection.</param>
+    /// <param name="descriptors">The services to insert, in order.</param>
+    /// <param name="allowDeferral">False to always insert the services immediately.</param>
+    /// <param name="beforeInsert">A callback that runs immediately before the services are inserted.</param>
+    /// <returns>True if the insertion is deferred; false if the services are already inserted.</returns>
+    public static bool InsertFirst(IServiceCollection services, ServiceDescriptor[] descriptors, bool allowDeferral = true, Action? beforeInsert = null)
     {
-        var position = services.TakeWhile(service => !earlierServices.Contains(service)).Count();
-        services.Insert(position, descriptor);
+        var existingServices = services.ToHashSet();
+        if (allowDeferral)
+        {
+            if (TryDefer(services, Insert))
+                return true;
+        }
+
+        Insert();
+        return false;
+
+        void Insert()
+        {
+            beforeInsert?.Invoke();
+            foreach (var descriptor in descriptors)
+            {
+                // A service that the application has since inserted at index 0 stays first, as it would without the deferral.
+                var position = services.TakeWhile(service => !existingServices.Contains(service)).Count();
+                services.Insert(position, descriptor);
+            }
+        }
     }
 
     public void OnNext(DiagnosticListener value)
@@ -84,6 +89,24 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
     public void OnError(Exception error)
     {
         // A DiagnosticListener never reports errors.
+    }
+
+    /// <summary>Returns false if the services don't belong to a host builder that is going to run the registration.</summary>
+    private static bool TryDefer(IServiceCollection services, Action registration)
+    {
+        var descriptor = services.LastOrDefault(static service => service.ServiceType == typeof(HostBuilderContext));
+        if (descriptor?.ImplementationInstance is not HostBuilderContext context)
+            return false;
+
+        // Only HostApplicationBuilder, which WebApplicationBuilder also uses, has a mutable configuration and exposes its services before Build.
+        var isBeforeBuild = !context.Properties.TryGetValue(StageKey, out var stage) && context.Configuration is IConfigurationManager;
+        if (!isBeforeBuild && stage is not Stage.Building)
+            return false;
+
+        Subscribe();
+        context.Properties.TryGetValue(RegistrationKey, out var earlierRegistrations);
+        context.Properties[RegistrationKey] = (Action?)earlierRegistrations + registration;
+        return true;
     }
 
     private static void Complete(HostBuilderContext context)
