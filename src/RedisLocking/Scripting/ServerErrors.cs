@@ -158,7 +158,7 @@ internal static partial class ServerErrors
         var advice = FindAdvice(error);
         var reply = ScriptLine().Replace(
             error, match => script?.GetSourceLocation(int.Parse(match.Groups["line"].ValueSpan, CultureInfo.InvariantCulture)) ?? match.Value);
-        return advice is null ? $"Redis answered '{reply}'" : $"{advice}; Redis answered '{reply}'";
+        return advice is null ? $"Redis replied '{reply}'" : $"{advice}; Redis replied '{reply}'";
     }
 
     private static string? FindAdvice(string error)

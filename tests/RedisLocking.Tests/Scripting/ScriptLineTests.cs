@@ -27,7 +27,7 @@ public sealed class ScriptLineTests
 
         var failure = ServerErrors.FromScriptError(reply.Replace("#", $"{GetLineNumber(Code, Force.Text)}", StringComparison.Ordinal), Force);
 
-        failure.Message.ShouldBe($"Redis answered '{translated.Replace("#", GetLocation(Code, "Mutexes/handoff.lua"), StringComparison.Ordinal)}'");
+        failure.Message.ShouldBe($"Redis replied '{translated.Replace("#", GetLocation(Code, "Mutexes/handoff.lua"), StringComparison.Ordinal)}'");
     }
 
     [Theory]
@@ -35,7 +35,7 @@ public sealed class ScriptLineTests
     [InlineData("user_script:99999: boom")]
     [InlineData("user_script:99999999999: boom")]
     public void Line_number_outside_the_script_is_left_unchanged(string reply) =>
-        ServerErrors.FromScriptError(reply, Force).Message.ShouldBe($"Redis answered '{reply}'");
+        ServerErrors.FromScriptError(reply, Force).Message.ShouldBe($"Redis replied '{reply}'");
 
     [Fact]
     public void Each_script_line_maps_to_its_source_file()

@@ -85,12 +85,12 @@ public sealed class ServerErrorsTests
     [InlineData("ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: This Redis command is not allowed from scripts")] // below 7
     public void Command_that_the_server_rejects_in_scripts_is_identified(string reply) =>
         ServerErrors.ToFailure(ServerError(WithScriptLocation(reply, QuorumScripts.Admit, "redis.call('TIME'")))
-            .Message.ShouldStartWith("this server allows no TIME in scripts; Redis answered");
+            .Message.ShouldStartWith("this server allows no TIME in scripts; Redis replied");
 
     [Theory]
     [InlineData("OOM command not allowed when used memory > 'maxmemory'.", "Redis has reached its maxmemory: raise it")]
     [InlineData("ERR Error running script (call to f_db8d): @user_script: 3: -OOM command not allowed", "Redis has reached its maxmemory: raise it")]
-    [InlineData("ERR no such key 'ROOM:1'", "Redis answered")]
+    [InlineData("ERR no such key 'ROOM:1'", "Redis replied")]
     public void Out_of_memory_error_is_reported_as_a_maxmemory_problem(string reply, string expected) => ServerErrors.ToFailure(ServerError(reply)).Message.ShouldStartWith(expected);
 
     [Theory]

@@ -21,7 +21,7 @@ internal static class TrialFailure
         // The outer message adds only the name of a sandbox lock or entry, which means nothing to the user.
         var message = (error.InnerException as StoreFailure ?? error).Message;
         if (message.Contains("the Redis user lacks a permission", StringComparison.Ordinal))
-            return new Verdict(isEssential ? Status.Failed : Status.Warning, Sentence.From(message.Split("; Redis answered")[0]), "See the check 'rights'.");
+            return new Verdict(isEssential ? Status.Failed : Status.Warning, Sentence.From(message.Split("; Redis replied")[0]), "See the check 'rights'.");
 
         return Array.Find(Causes, cause => message.Contains(cause.Phrase, StringComparison.Ordinal)) is ({ } phrase, var advice)
             ? Verdict.Failed(Sentence.From($"{phrase}, so writes are rejected"), advice)
