@@ -311,15 +311,19 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         EndClose();
     }
 
-    object? IServiceProvider.GetService(Type serviceType) => new ProviderFeatures
+    object? IServiceProvider.GetService(Type serviceType)
     {
-        Administration = Administration,
-        ResponseStore = Answers,
-        Jobs = _jobs,
-        GetWarningAsync = _connection.Eviction!.GetWarningAsync,
-        IsInRedis = true,
-        MaxTtl = _options.RestartHoldOff ?? LeaseOptions.MaxTtl,
-    }.GetService(serviceType);
+        var features = new ProviderFeatures
+        {
+            Administration = Administration,
+            ResponseStore = Answers,
+            Jobs = _jobs,
+            GetWarningAsync = _connection.Eviction!.GetWarningAsync,
+            IsInRedis = true,
+            MaxTtl = _options.RestartHoldOff ?? LeaseOptions.MaxTtl,
+        };
+        return features.GetService(serviceType);
+    }
 
     private RedisLock CreateLock(LockKind kind, LockName name, LeaseOptions? options)
     {

@@ -191,17 +191,22 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         EndClose();
     }
 
-    object? IServiceProvider.GetService(Type serviceType) => new ProviderFeatures
+    object? IServiceProvider.GetService(Type serviceType)
     {
-        GetWarningAsync = GetWarningAsync,
-        IsInRedis = true,
-        MaxTtl = _options.EffectiveHoldOff,
-        ExpectUnusedServers = _firstUse.Expect,
-    }.GetService(serviceType);
+        var features = new ProviderFeatures
+        {
+            GetWarningAsync = GetWarningAsync,
+            IsInRedis = true,
+            MaxTtl = _options.EffectiveHoldOff,
+            ExpectUnusedServers = _firstUse.Expect,
+        };
+        return features.GetService(serviceType);
+    }
 
     private async Task<string?> GetWarningAsync(CancellationToken cancellationToken)
     {
-        var warnings = await Task.WhenAll(_servers.Select(server => server.Connection.Eviction!.GetWarningAsync(cancellationToken))).ConfigureAwait(false);
+        var checks = _servers.Select(server => server.Connection.Eviction!.GetWarningAsync(cancellationToken));
+        var warnings = await Task.WhenAll(checks).ConfigureAwait(false);
         var combined = string.Join(' ', warnings.OfType<string>());
         return combined.Length > 0 ? combined : null;
     }

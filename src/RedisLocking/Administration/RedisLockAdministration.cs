@@ -172,7 +172,8 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
                 var (now, replies) = await InspectAsync(chunk, maxWaiters: 0).ConfigureAwait(false);
                 for (var index = 0; index < chunk.Length; index++)
                 {
-                    if (Read(chunk[index].Name, replies[index], now, out _) is { } info && filter(info))
+                    var info = Read(chunk[index].Name, replies[index], now, failure: out _);
+                    if (info is not null && filter(info))
                         locks.Add(info);
                 }
             }

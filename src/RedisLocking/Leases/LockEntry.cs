@@ -121,7 +121,16 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     public bool WasLost => (Volatile.Read(ref _state) & Lost) != 0;
 
     /// <summary>Gets the reason for the loss. The value is meaningful only if the entry was lost.</summary>
-    public LossCause Loss => LossCause.FromNumber(_loss) ?? (HasReachedMaxHold ? LossCause.MaxHold : LossCause.Expired);
+    public LossCause Loss
+    {
+        get
+        {
+            if (LossCause.FromNumber(_loss) is { } recordedCause)
+                return recordedCause;
+
+            return HasReachedMaxHold ? LossCause.MaxHold : LossCause.Expired;
+        }
+    }
 
     public LeaseHost Host => _owner.Host;
 
@@ -134,13 +143,32 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     private TimeSpan LocalDeadline => TimeSpan.FromTicks(Volatile.Read(ref _deadline));
 
     /// <summary>Gets the TTL that the current deadline was calculated from.</summary>
-    private TimeSpan EffectiveTtl => Session is { } session && LocalDeadline - session.Ttl < _usesSessionTtlUntil ? session.Ttl : Ttl;
+    private TimeSpan EffectiveTtl
+    {
+        get
+        {
+            if (Session is not { } session)
+                return Ttl;
+
+            var usesSessionTtl = LocalDeadline - session.Ttl < _usesSessionTtlUntil;
+            return usesSessionTtl ? session.Ttl : Ttl;
+        }
+    }
 
     /// <summary>Gets the time at which a loss must be signaled, so that all holders that depend on the lease are notified by the deadline.</summary>
     private TimeSpan SignalLossAt => LocalDeadline - (Lease?.TimeToSignal ?? TimeSpan.Zero);
 
     /// <summary>Gets the time at which the current lease reaches its maximum hold time.</summary>
-    private TimeSpan MaxHoldEndsAt => _terms.MaxHold is { } maxHold && Volatile.Read(ref _lease) is { } lease ? lease.GrantedAt + maxHold : TimeSpan.MaxValue;
+    private TimeSpan MaxHoldEndsAt
+    {
+        get
+        {
+            if (_terms.MaxHold is not { } maxHold || Lease is not { } lease)
+                return TimeSpan.MaxValue;
+
+            return lease.GrantedAt + maxHold;
+        }
+    }
 
     ref WheelLinks IScheduled.Links => ref _links;
 
@@ -343,7 +371,14 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     /// Returns how long the entry is known to be valid after a call has set <paramref name="ttl"/>. A new entry in a session is
     /// limited to the session's TTL.
     /// </summary>
-    private TimeSpan GetEffectiveTtl(TimeSpan sent, TimeSpan ttl) => sent < _usesSessionTtlUntil && Session!.Ttl < ttl ? Session.Ttl : ttl;
+    private TimeSpan GetEffectiveTtl(TimeSpan sent, TimeSpan ttl)
+    {
+        if (sent >= _usesSessionTtlUntil)
+            return ttl;
+
+        var sessionTtl = Session!.Ttl;
+        return sessionTtl < ttl ? sessionTtl : ttl;
+    }
 
     /// <summary>
     /// Starts a renewal, or returns false if one is already in flight. In that case, another renewal is sent as soon as the pending one completes,
@@ -385,10 +420,10 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     // The TTL is limited by the maximum hold time. It's never 0, because Redis would delete the key.
     private TimeSpan GetRenewalTtl(TimeSpan now)
     {
-        var left = MaxHoldEndsAt - now;
-        if (left >= Ttl)
+        var remainingHoldTime = MaxHoldEndsAt - now;
+        if (remainingHoldTime >= Ttl)
             return Ttl;
-        return left > MinTtl ? left : MinTtl;
+        return remainingHoldTime > MinTtl ? remainingHoldTime : MinTtl;
     }
 
     // Two calls that extend the entry can be in flight concurrently, so keep the later deadline.

@@ -146,7 +146,7 @@ internal sealed class QuorumStore : ILockStore
                     var canRetry = await _firstUse.TryAdmitAsync(call.Deadline).ConfigureAwait(false);
                     if (!canRetry)
                     {
-                        call.OnFailure(outcome.Failure);
+                        call.OnFailure(outcome.Failure!);
                         return;
                     }
 

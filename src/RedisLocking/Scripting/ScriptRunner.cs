@@ -112,7 +112,8 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
                     await PauseAsync(change, deadline).ConfigureAwait(false);
 
                 // The last retry has very little time left, and its timeout must not hide the error that caused the retry.
-                var reason = error is TimeoutException && transientError is not null ? $"{failure.Message}; before that, {transientError}" : failure.Message;
+                var isTimeoutOfRetry = error is TimeoutException && transientError is not null;
+                var reason = isTimeoutOfRetry ? $"{failure.Message}; before that, {transientError}" : failure.Message;
                 throw new StoreFailure(reason, failure.MayHaveRun, error)
                 {
                     LockProblem = failure.LockProblem,

@@ -152,12 +152,15 @@ internal static partial class ServerErrors
 
         if (error.StartsWith(SessionPrefix, StringComparison.Ordinal))
             return "the session " + error[SessionPrefix.Length..];
-        if (FindLockProblem(error) is { } rest)
-            return "the lock " + rest;
+        if (FindLockProblem(error) is { } problem)
+            return "the lock " + problem;
 
         var advice = FindAdvice(error);
-        var reply = ScriptLine().Replace(
-            error, match => script?.GetSourceLocation(int.Parse(match.Groups["line"].ValueSpan, CultureInfo.InvariantCulture)) ?? match.Value);
+        var reply = ScriptLine().Replace(error, match =>
+        {
+            var lineNumber = int.Parse(match.Groups["line"].ValueSpan, CultureInfo.InvariantCulture);
+            return script?.GetSourceLocation(lineNumber) ?? match.Value;
+        });
         return advice is null ? $"Redis replied '{reply}'" : $"{advice}; Redis replied '{reply}'";
     }
 
@@ -200,7 +203,8 @@ internal static partial class ServerErrors
 
         // At maxclients, Redis sends an error and closes the connection. The client often reports only that the socket was closed.
         var wasClosed = error.Contains(nameof(ConnectionFailureType.SocketClosed), StringComparison.Ordinal);
-        var advice = wasClosed || error.Contains("max number of clients", StringComparison.Ordinal)
+        var mightBeAtClientLimit = wasClosed || error.Contains("max number of clients", StringComparison.Ordinal);
+        var advice = mightBeAtClientLimit
             ? "check that Redis is running and hasn't reached its maxclients limit"
             : "check that Redis is running, and that the host, port, and ssl option in the connection string are correct";
         return $"{ClientDetails().Replace(text, "")}; {advice}";
