@@ -34,16 +34,16 @@ internal sealed class AcquireOrThrowFix : CodeFixProvider
         var acquire = call
             .WithExpression(member.WithName(SyntaxFactory.IdentifierName("AcquireAsync").WithTriviaFrom(member.Name)))
             .WithArgumentList(hasWaitParameter ? call.ArgumentList : PrependZeroWait(call.ArgumentList));
-        context.RegisterCodeFix(
-            CodeAction.Create(Title, _ => Task.FromResult(context.Document.WithSyntaxRoot(root.ReplaceNode(call, acquire))), Title),
-            context.Diagnostics);
+        var codeAction = CodeAction.Create(Title, _ => Task.FromResult(context.Document.WithSyntaxRoot(root.ReplaceNode(call, acquire))), Title);
+        context.RegisterCodeFix(codeAction, context.Diagnostics);
     }
 
     private static ArgumentListSyntax PrependZeroWait(ArgumentListSyntax arguments)
     {
         var zero = SyntaxFactory.ParseExpression("System.TimeSpan.Zero").WithAdditionalAnnotations(Simplifier.Annotation);
-        return arguments.WithArguments(SyntaxFactory.SeparatedList(
-            arguments.Arguments.Insert(0, SyntaxFactory.Argument(zero)),
-            Enumerable.Repeat(SyntaxFactory.Token(SyntaxKind.CommaToken).WithTrailingTrivia(SyntaxFactory.Space), arguments.Arguments.Count)));
+        var newArguments = arguments.Arguments.Insert(0, SyntaxFactory.Argument(zero));
+        var comma = SyntaxFactory.Token(SyntaxKind.CommaToken).WithTrailingTrivia(SyntaxFactory.Space);
+        var separators = Enumerable.Repeat(comma, arguments.Arguments.Count);
+        return arguments.WithArguments(SyntaxFactory.SeparatedList(newArguments, separators));
     }
 }

@@ -67,7 +67,10 @@ internal sealed class DisposeLeaseFix : CodeFixProvider
     private static string GetUniqueName(SemanticModel model, int position)
     {
         var usedNames = new HashSet<string>(model.LookupSymbols(position).Select(symbol => symbol.Name), StringComparer.Ordinal);
-        return Enumerable.Range(1, int.MaxValue).Select(number => number == 1 ? "lease" : $"lease{number}").First(name => !usedNames.Contains(name));
+        var name = "lease";
+        for (var suffix = 2; usedNames.Contains(name); suffix++)
+            name = $"lease{suffix}";
+        return name;
     }
 
     private static SyntaxToken Keyword(SyntaxKind kind) => SyntaxFactory.Token(kind).WithTrailingTrivia(SyntaxFactory.Space);

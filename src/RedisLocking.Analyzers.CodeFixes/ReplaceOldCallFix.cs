@@ -25,24 +25,28 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
     {
         var root = await context.Document.GetSyntaxRootAsync(context.CancellationToken).ConfigureAwait(false);
         var model = await context.Document.GetSemanticModelAsync(context.CancellationToken).ConfigureAwait(false);
-        if (root?.FindNode(context.Span, getInnermostNodeForTie: true) is not InvocationExpressionSyntax call
-            || model?.GetOperation(call, context.CancellationToken) is not IInvocationOperation acquire
-            || OldCall.From(acquire) is not { } old
-            || OldHandle.FindUses(acquire) is not { } uses
-            || context.Diagnostics[0].Properties[OldCallAnalyzer.ProviderNameKey] is not { } locks)
+        if (root?.FindNode(context.Span, getInnermostNodeForTie: true) is not InvocationExpressionSyntax call)
+            return;
+        if (model?.GetOperation(call, context.CancellationToken) is not IInvocationOperation acquire)
+            return;
+        if (OldCall.From(acquire) is not { } old || OldHandle.FindUses(acquire) is not { } uses)
+            return;
+        if (context.Diagnostics[0].Properties[OldCallAnalyzer.ProviderNameKey] is not { } locks)
             return;
 
-        var changes = uses.Select(RewriteUse).Append((Old: (SyntaxNode)call, New: (SyntaxNode)CreateAcquireCall(old, locks).WithTriviaFrom(call)))
-            .ToDictionary(change => change.Old, change => change.New);
-        context.RegisterCodeFix(
-            CodeAction.Create(
-                Title, _ => Task.FromResult(context.Document.WithSyntaxRoot(root.ReplaceNodes(changes.Keys, (node, _) => changes[node]))), Title),
-            context.Diagnostics);
+        var changes = uses.Select(RewriteUse).ToDictionary(change => change.Old, change => change.New);
+        changes.Add(call, CreateAcquireCall(old, locks).WithTriviaFrom(call));
+        var codeAction = CodeAction.Create(
+            Title, _ => Task.FromResult(context.Document.WithSyntaxRoot(root.ReplaceNodes(changes.Keys, (node, _) => changes[node]))), Title);
+        context.RegisterCodeFix(codeAction, context.Diagnostics);
     }
 
     private static InvocationExpressionSyntax CreateAcquireCall(OldCall old, string locks)
     {
-        var arguments = new[] { old.Name, old.Permits }.OfType<ExpressionSyntax>().Select(argument => argument.WithoutTrivia().ToString()).ToList();
+        var arguments = new[] { old.Name, old.Permits }
+            .OfType<ExpressionSyntax>()
+            .Select(argument => argument.WithoutTrivia().ToString())
+            .ToList();
         if (old.Expiry is { } expiry)
             arguments.Add($"new LeaseOptions {{ Ttl = {expiry.WithoutTrivia()} }}");
         var lockExpression = SyntaxFactory.ParseExpression($"{locks}.{old.Kind}({string.Join(", ", arguments)})");
@@ -53,7 +57,10 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
             wait = SyntaxFactory.ParseExpression("System.Threading.Timeout.InfiniteTimeSpan").WithAdditionalAnnotations(Simplifier.Annotation);
 
         var method = SyntaxFactory.IdentifierName(old.Throws ? "AcquireAsync" : "TryAcquireAsync");
-        var waitArguments = new[] { wait, old.CancellationToken?.WithoutTrivia() }.OfType<ExpressionSyntax>().Select(SyntaxFactory.Argument).ToList();
+        var waitArguments = new[] { wait, old.CancellationToken?.WithoutTrivia() }
+            .OfType<ExpressionSyntax>()
+            .Select(SyntaxFactory.Argument)
+            .ToList();
         var comma = SyntaxFactory.Token(SyntaxKind.CommaToken).WithTrailingTrivia(SyntaxFactory.Space);
         return SyntaxFactory.InvocationExpression(
             SyntaxFactory.MemberAccessExpression(SyntaxKind.SimpleMemberAccessExpression, lockExpression, method),

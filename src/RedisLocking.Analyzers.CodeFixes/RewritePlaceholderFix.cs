@@ -22,10 +22,14 @@ internal sealed class RewritePlaceholderFix : CodeFixProvider
         var root = await context.Document.GetSyntaxRootAsync(context.CancellationToken).ConfigureAwait(false);
         foreach (var diagnostic in context.Diagnostics)
         {
-            if (!diagnostic.Properties.TryGetValue(PlaceholderError.PlaceholderKey, out var placeholder)
-                || !diagnostic.Properties.TryGetValue(PlaceholderError.ReplacementKey, out var replacement)
-                || root?.FindNode(diagnostic.Location.SourceSpan, getInnermostNodeForTie: true) is not LiteralExpressionSyntax literal
-                || !literal.Token.Text.Contains(placeholder!))
+            var properties = diagnostic.Properties;
+            if (!properties.TryGetValue(PlaceholderError.PlaceholderKey, out var placeholder))
+                continue;
+            if (!properties.TryGetValue(PlaceholderError.ReplacementKey, out var replacement))
+                continue;
+            if (root?.FindNode(diagnostic.Location.SourceSpan, getInnermostNodeForTie: true) is not LiteralExpressionSyntax literal)
+                continue;
+            if (!literal.Token.Text.Contains(placeholder!))
                 continue;
 
             context.RegisterCodeFix(

@@ -27,8 +27,10 @@ internal sealed class UnlockGetFix : CodeFixProvider
     public override async Task RegisterCodeFixesAsync(CodeFixContext context)
     {
         var root = await context.Document.GetSyntaxRootAsync(context.CancellationToken).ConfigureAwait(false);
-        if (!context.Diagnostics[0].Properties.ContainsKey(ActionAnalyzer.ControllerLockKey)
-            || root?.FindNode(context.Span).FirstAncestorOrSelf<MethodDeclarationSyntax>() is not { } action)
+        var isLockOnController = context.Diagnostics[0].Properties.ContainsKey(ActionAnalyzer.ControllerLockKey);
+        if (!isLockOnController)
+            return;
+        if (root?.FindNode(context.Span).FirstAncestorOrSelf<MethodDeclarationSyntax>() is not { } action)
             return;
 
         context.RegisterCodeFix(

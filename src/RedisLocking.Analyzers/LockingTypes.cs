@@ -56,9 +56,12 @@ internal sealed class LockingTypes
         symbol?.GetAttributes().FirstOrDefault(attribute => IsIdempotent(attribute.AttributeClass));
 
     /// <summary>Determines whether a GET or HEAD request acquires the lock, according to the attribute's <c>Methods</c> property.</summary>
-    public static bool AppliesToGet(AttributeData locked) =>
-        locked.NamedArguments.FirstOrDefault(argument => argument.Key == "Methods").Value is not { Kind: TypedConstantKind.Array, IsNull: false } methods
-        || methods.Values.Any(method => method.Value is string name && name.ToUpperInvariant() is "GET" or "HEAD");
+    public static bool AppliesToGet(AttributeData locked)
+    {
+        var methods = locked.NamedArguments.FirstOrDefault(argument => argument.Key == "Methods").Value;
+        var locksAllMethods = methods is not { Kind: TypedConstantKind.Array, IsNull: false };
+        return locksAllMethods || methods.Values.Any(method => method.Value is string name && name.ToUpperInvariant() is "GET" or "HEAD");
+    }
 
     public bool IsLease(ITypeSymbol? type) =>
         type is not null && (AreSame(type, _lease) || type.AllInterfaces.Any(implemented => AreSame(implemented, _lease)));

@@ -28,12 +28,14 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
 
     private static void Analyze(SymbolAnalysisContext context, LockingTypes types, EndpointTypes endpoints)
     {
-        // The actions of an abstract controller are skipped, because their routes depend on the derived class.
         var action = (IMethodSymbol)context.Symbol;
-        if (action is not { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false }
-            || action.ContainingType is not { IsAbstract: false } controller
-            || !endpoints.IsController(controller)
-            || action.GetAttributes().Any(attribute => EndpointTypes.IsMvcAttribute(attribute, "NonActionAttribute")))
+        if (action is not { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false })
+            return;
+
+        // The actions of an abstract controller are skipped, because their routes depend on the derived class.
+        if (action.ContainingType is not { IsAbstract: false } controller || !endpoints.IsController(controller))
+            return;
+        if (HasMvcAttribute(action, "NonActionAttribute"))
             return;
 
         // A Key on the controller isn't checked, because it might be optional or intended for only some actions.
@@ -43,7 +45,7 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
             return;
 
         var isOnAction = types.FindLockedAttribute(action) is not null;
-        if (LockingTypes.AppliesToGet(locked) && action.GetAttributes().Any(attribute => EndpointTypes.IsMvcAttribute(attribute, "HttpGetAttribute")))
+        if (LockingTypes.AppliesToGet(locked) && HasMvcAttribute(action, "HttpGetAttribute"))
         {
             var properties = isOnAction ? ImmutableDictionary<string, string?>.Empty : ImmutableDictionary<string, string?>.Empty.Add(ControllerLockKey, "");
             context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, location, properties, $"The action {action.Name}", Rules.DisableLockingAdvice));
@@ -58,6 +60,8 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
         EndpointPlaceholders CreatePlaceholders() =>
             new(ActionRoute.Find(action, controller, endpoints), FindInputs(action, controller, context.CancellationToken), isAction: true);
     }
+
+    private static bool HasMvcAttribute(ISymbol symbol, string name) => symbol.GetAttributes().Any(attribute => EndpointTypes.IsMvcAttribute(attribute, name));
 
     private static AttributeData? FindLock(IMethodSymbol action, INamedTypeSymbol controller, LockingTypes types)
     {
@@ -82,7 +86,7 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
             .SelectMany(reference => reference.GetSyntax(cancellationToken).DescendantTokens())
             .Any(token => token.IsKind(SyntaxKind.IdentifierToken) && token.ValueText is "Request" or "HttpContext" or "RouteData" or "ControllerContext");
         var hasBoundProperties = controller.GetMembers().OfType<IPropertySymbol>().Any(property => property.GetAttributes().Any())
-            || controller.GetAttributes().Any(attribute => EndpointTypes.IsMvcAttribute(attribute, "BindPropertiesAttribute"));
+            || HasMvcAttribute(controller, "BindPropertiesAttribute");
         return readsRequest || hasBoundProperties ? null : new HandlerInputs(action, isAction: true);
     }
 }

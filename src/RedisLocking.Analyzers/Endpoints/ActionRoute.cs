@@ -5,29 +5,37 @@ namespace RedisLocking.Analyzers.Endpoints;
 /// <summary>Reads the attribute routes of an action and its controller.</summary>
 internal static class ActionRoute
 {
-    /// <summary>Returns all route templates formatted for a message, and their parameter names. Returns null unless known attributes define them.</summary>
+    /// <summary>
+    /// Returns all route templates formatted for a message, and their parameter names. Returns null if the action has no attribute route, or if a custom
+    /// attribute defines part of it.
+    /// </summary>
     public static (string Text, IReadOnlyCollection<string> Parameters)? Find(
         IMethodSymbol action, INamedTypeSymbol controller, EndpointTypes endpoints)
     {
         var templates = new List<string>();
         for (var declaring = action; declaring is not null; declaring = declaring.OverriddenMethod)
         {
-            if (!TryAdd(templates, declaring, endpoints))
+            if (!TryAddTemplates(templates, declaring, endpoints))
                 return null;
         }
 
         for (var declaring = controller; declaring is not null; declaring = declaring.BaseType)
         {
-            if (!TryAdd(templates, declaring, endpoints))
+            if (!TryAddTemplates(templates, declaring, endpoints))
                 return null;
         }
 
         // An action without templates uses conventional routing.
-        return templates.Count == 0 ? null : (string.Join("', '", Enumerable.Reverse(templates)), [.. templates.SelectMany(RouteParameters.Parse)]);
+        if (templates.Count == 0)
+            return null;
+
+        var text = string.Join("', '", Enumerable.Reverse(templates));
+        var parameters = templates.SelectMany(RouteParameters.Parse).ToList();
+        return (text, parameters);
     }
 
     // Returns false for a custom attribute, whose template is unknown.
-    private static bool TryAdd(List<string> templates, ISymbol declaring, EndpointTypes endpoints)
+    private static bool TryAddTemplates(List<string> templates, ISymbol declaring, EndpointTypes endpoints)
     {
         foreach (var attribute in declaring.GetAttributes())
         {

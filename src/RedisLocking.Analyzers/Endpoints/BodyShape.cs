@@ -29,9 +29,12 @@ internal static class BodyShape
     {
         foreach (var segment in path)
         {
-            if (!IsPlain(type) || GetJsonMembers(type).FirstOrDefault(member => IsNamed(member, segment)).Type is not { } next)
+            if (!IsPlain(type))
                 return false;
-            type = UnwrapNullable(next);
+            var property = GetJsonMembers(type).FirstOrDefault(member => IsNamed(member, segment));
+            if (property.Type is null)
+                return false;
+            type = UnwrapNullable(property.Type);
         }
 
         return !IsPlain(type);
@@ -45,13 +48,23 @@ internal static class BodyShape
         Normalize(member.Name) == Normalize(segment) || (member.JsonName is not null && Normalize(member.JsonName) == Normalize(segment));
 
     // A plain type is an application's class or struct whose JSON consists of exactly its properties and fields.
-    private static bool IsPlain(ITypeSymbol type) =>
-        type is INamedTypeSymbol { TypeKind: TypeKind.Class or TypeKind.Struct, IsAbstract: false, SpecialType: SpecialType.None }
-        && !type.AllInterfaces.Any(implemented => implemented.SpecialType == SpecialType.System_Collections_IEnumerable)
-        && type.ContainingNamespace?.ToDisplayString().StartsWith("System", StringComparison.Ordinal) is not true
-        && !type.GetAttributes().Any(IsJsonAttribute)
-        && GetJsonMembers(type).Any()
-        && !GetTypeHierarchy(type).SelectMany(owner => owner.GetMembers()).SelectMany(member => member.GetAttributes())
+    private static bool IsPlain(ITypeSymbol type)
+    {
+        if (type is not INamedTypeSymbol { TypeKind: TypeKind.Class or TypeKind.Struct, IsAbstract: false, SpecialType: SpecialType.None })
+            return false;
+
+        var isCollection = type.AllInterfaces.Any(implemented => implemented.SpecialType == SpecialType.System_Collections_IEnumerable);
+        var isFrameworkType = type.ContainingNamespace?.ToDisplayString().StartsWith("System", StringComparison.Ordinal) is true;
+        if (isCollection || isFrameworkType || type.GetAttributes().Any(IsJsonAttribute))
+            return false;
+
+        return GetJsonMembers(type).Any() && !HasCustomSerializedMember(type);
+    }
+
+    private static bool HasCustomSerializedMember(ITypeSymbol type) =>
+        GetTypeHierarchy(type)
+            .SelectMany(owner => owner.GetMembers())
+            .SelectMany(member => member.GetAttributes())
             .Any(attribute => attribute.AttributeClass?.Name is "JsonExtensionDataAttribute" or "JsonConverterAttribute");
 
     private static bool IsJsonAttribute(AttributeData attribute) => attribute.AttributeClass?.Name.StartsWith("Json", StringComparison.Ordinal) is true;

@@ -59,7 +59,7 @@ internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<str
         var inBody = inputs.Bodies.Any(body => BodyShape.HasValue(body, placeholder.Path.Split('.')));
         var withSource = PlaceholderError.Rewrite(placeholder, inBody ? "body" : "query", placeholder.Path);
         var closest = Spelling.FindClosest(placeholder.Path, [.. known.Parameters.Union(inputs.Names, StringComparer.OrdinalIgnoreCase)]);
-        var replacement = closest is null ? withSource : PlaceholderError.Rewrite(placeholder, null, closest);
+        var replacement = closest is null ? withSource : PlaceholderError.Rewrite(placeholder, source: null, closest);
         var advice = inBody ? $"a value of the body is written {withSource}" : $"a value of the query that only the lock needs is written {withSource}";
         return new PlaceholderError(
             $"has no value: the route '{known.Text}' {NameList.Format("parameter", known.Parameters)}, "
@@ -72,11 +72,15 @@ internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<str
         var path = placeholder.Path.Split('.');
         if (path.Contains("", StringComparer.Ordinal))
             return new PlaceholderError("has a path with an empty step; it is written {body:user.email}");
-        if (inputs is null or { HasUnknownInputs: true } or { Bodies.Count: 0 } || inputs.Bodies.Any(body => BodyShape.MightHave(body, path)))
+        if (inputs is null || inputs.HasUnknownInputs || inputs.Bodies.Count == 0)
+            return null;
+        if (inputs.Bodies.Any(body => BodyShape.MightHave(body, path)))
             return null;
 
-        var bodies = string.Join(", and ", inputs.Bodies.Select(body => $"{body.Name} {NameList.Format("property", BodyShape.GetNames(body) ?? [])}"));
-        var closest = path.Length == 1 && inputs.Bodies.Count == 1 ? Spelling.FindClosest(path[0], BodyShape.GetNames(inputs.Bodies.First()) ?? []) : null;
+        var descriptions = inputs.Bodies.Select(body => $"{body.Name} {NameList.Format("property", BodyShape.GetNames(body) ?? [])}");
+        var bodies = string.Join(", and ", descriptions);
+        var canSuggest = path.Length == 1 && inputs.Bodies.Count == 1;
+        var closest = canSuggest ? Spelling.FindClosest(path[0], BodyShape.GetNames(inputs.Bodies.First()) ?? []) : null;
         return new PlaceholderError(
             $"is not a value that the handler reads from the body: {bodies}",
             closest is null ? null : PlaceholderError.Rewrite(placeholder, "body", closest));

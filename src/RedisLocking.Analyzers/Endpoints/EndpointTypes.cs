@@ -41,11 +41,9 @@ internal sealed class EndpointTypes
 
     public bool IsPageModel(INamedTypeSymbol type) => IsDerived(type, _pageModel);
 
-    // ASP.NET Core finds handlers by their names: OnPost, OnPostAsync, OnPostDeleteAsync. OnPageHandlerExecuting and similar methods are filters.
     public static bool IsPageHandler(IMethodSymbol method) =>
         method is { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false, IsGenericMethod: false }
-        && method.Name.Length > 2 && method.Name.StartsWith("On", StringComparison.Ordinal) && char.IsUpper(method.Name[2])
-        && !method.Name.StartsWith("OnPageHandler", StringComparison.Ordinal)
+        && IsPageHandlerName(method.Name)
         && !method.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "NonHandlerAttribute");
 
     public bool IsRouteTemplate(AttributeData attribute) =>
@@ -54,6 +52,14 @@ internal sealed class EndpointTypes
     /// <summary>Determines whether the attribute is the built-in MVC attribute with the specified name.</summary>
     public static bool IsMvcAttribute(AttributeData attribute, string name) =>
         attribute.AttributeClass is { } type && type.Name == name && type.ContainingNamespace.ToDisplayString() == "Microsoft.AspNetCore.Mvc";
+
+    // ASP.NET Core finds handlers by their names: OnPost, OnPostAsync, OnPostDeleteAsync. OnPageHandlerExecuting and similar methods are filters.
+    private static bool IsPageHandlerName(string name)
+    {
+        const string Prefix = "On";
+        var hasPrefix = name.Length > Prefix.Length && name.StartsWith(Prefix, StringComparison.Ordinal) && char.IsUpper(name[Prefix.Length]);
+        return hasPrefix && !name.StartsWith("OnPageHandler", StringComparison.Ordinal);
+    }
 
     private static bool IsDerived(INamedTypeSymbol type, INamedTypeSymbol? from)
     {

@@ -20,7 +20,7 @@ internal sealed class HandlerInputs
             Add(parameter, isAction);
     }
 
-    /// <summary>Gets whether the handler might read values other than the ones that its parameters declare.</summary>
+    /// <summary>Gets a value indicating whether the handler might read values other than the ones that its parameters declare.</summary>
     public bool HasUnknownInputs { get; private set; }
 
     /// <summary>Gets the names of the parameters that are bound from the route or the query string.</summary>
@@ -44,13 +44,21 @@ internal sealed class HandlerInputs
                 _bodies.Add(body);
                 return;
             case "FromRouteAttribute" or "FromQueryAttribute" when IsSimple(type):
-                _names.Add(source.NamedArguments.FirstOrDefault(argument => argument.Key == "Name").Value.Value as string ?? parameter.Name);
+                var explicitName = source.NamedArguments.FirstOrDefault(argument => argument.Key == "Name").Value.Value as string;
+                _names.Add(explicitName ?? parameter.Name);
                 return;
             case not null:
                 HasUnknownInputs = true;
                 return;
         }
 
+        AddByType(parameter, isAction);
+    }
+
+    // Infers the source of a parameter that has no [From…] attribute.
+    private void AddByType(IParameterSymbol parameter, bool isAction)
+    {
+        var type = parameter.Type;
         var hasAsParameters = parameter.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "AsParametersAttribute");
         if (IsSimple(type))
             _names.Add(parameter.Name);

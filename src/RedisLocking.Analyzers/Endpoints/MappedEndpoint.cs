@@ -14,11 +14,12 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
     public IMethodSymbol? Handler { get; } = FindHandler(map);
 
     /// <summary>Returns the route pattern including its group prefixes, or null if any part of it is unknown.</summary>
-    public string? FindRoute() =>
-        FindArgument(map, "pattern") is { ConstantValue: { HasValue: true, Value: string pattern } }
-        && FindPrefix(map.Arguments[0].Value) is { } prefix
-            ? $"{prefix.TrimEnd('/')}/{pattern.TrimStart('/')}"
-            : null;
+    public string? FindRoute()
+    {
+        if (FindArgument(map, "pattern") is not { ConstantValue: { HasValue: true, Value: string pattern } })
+            return null;
+        return FindPrefix(map.Arguments[0].Value) is { } prefix ? $"{prefix.TrimEnd('/')}/{pattern.TrimStart('/')}" : null;
+    }
 
     /// <summary>Returns the effective lock, or null if there is none. Chained conventions take precedence over the handler's attributes.</summary>
     public (Location Place, IReadOnlyList<TemplateLiteral> Templates)? FindLock(CancellationToken cancellationToken)
@@ -30,8 +31,12 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
                 : null;
         }
 
-        if (types.FindLockedAttribute(Handler) is not { } locked || Handler!.GetAttributes().Any(attribute => types.IsDisableLocking(attribute.AttributeClass)))
+        if (types.FindLockedAttribute(Handler) is not { } locked)
             return null;
+        var isLockingDisabled = Handler!.GetAttributes().Any(attribute => types.IsDisableLocking(attribute.AttributeClass));
+        if (isLockingDisabled)
+            return null;
+
         var handler = (FindArgument(map, "handler") ?? map).Syntax;
         var attribute = locked.ApplicationSyntaxReference?.GetSyntax(cancellationToken);
         var place = attribute?.SyntaxTree == handler.SyntaxTree ? attribute : handler;
@@ -42,7 +47,12 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
     public IEnumerable<TemplateLiteral> FindKey(CancellationToken cancellationToken)
     {
         if (FindLastConvention(types.IsIdempotencyConvention) is { } convention)
-            return convention.Arguments.Skip(1).SelectMany(argument => argument.Descendants()).SelectMany(TemplateLiteral.FindKey);
+        {
+            return convention.Arguments
+                .Skip(1) // The first argument of the extension method is the endpoint builder.
+                .SelectMany(argument => argument.Descendants())
+                .SelectMany(TemplateLiteral.FindKey);
+        }
 
         var attribute = types.FindIdempotentAttribute(Handler);
         var location = (FindArgument(map, "handler") ?? map).Syntax.GetLocation();

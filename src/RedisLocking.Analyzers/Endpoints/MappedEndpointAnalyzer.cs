@@ -39,10 +39,8 @@ internal sealed class MappedEndpointAnalyzer : DiagnosticAnalyzer
             return;
 
         var route = endpoint.FindRoute();
-        var placeholders = new EndpointPlaceholders(
-            route is null ? null : (route, [.. RouteParameters.Parse(route)]),
-            endpoint.Handler is { } handler ? new HandlerInputs(handler, isAction: false) : null,
-            isAction: false);
+        var inputs = endpoint.Handler is { } handler ? new HandlerInputs(handler, isAction: false) : null;
+        var placeholders = new EndpointPlaceholders(route is null ? null : (route, [.. RouteParameters.Parse(route)]), inputs, isAction: false);
         PlaceholderError.Report(templates, placeholders.Validate, context.ReportDiagnostic);
     }
 }

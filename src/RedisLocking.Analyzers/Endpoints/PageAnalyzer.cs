@@ -40,18 +40,26 @@ internal sealed class PageAnalyzer : DiagnosticAnalyzer
             context.ReportDiagnostic(Diagnostic.Create(Rules.LockedPageHandler, location, $"The page handler {handler.Name}"));
         }
 
-        // If a page has only GET handlers, the lock is intentional. A GET request doesn't acquire a lock whose name depends on form values.
-        if (types.FindLockedAttribute(model) is { } locked
-            && LockingTypes.AppliesToGet(locked)
-            && handlers.Find(IsGet) is { } get && !handlers.TrueForAll(IsGet)
-            && !TemplateLiteral.FindAll(locked, model.Locations[0], context.CancellationToken).Any(template => template.Text.Contains("{form:")))
-        {
-            context.ReportDiagnostic(Diagnostic.Create(
-                Rules.LockedGet,
-                GetLocation(locked, model, context.CancellationToken),
-                $"The page handler {get.Name}",
-                "list the methods that acquire the lock: Methods = [\"POST\"]"));
-        }
+        if (types.FindLockedAttribute(model) is { } locked && LockingTypes.AppliesToGet(locked))
+            ReportLockedGet(context, model, locked, handlers);
+    }
+
+    private static void ReportLockedGet(SymbolAnalysisContext context, INamedTypeSymbol model, AttributeData locked, List<IMethodSymbol> handlers)
+    {
+        // If a page has only GET handlers, the lock is intentional.
+        if (handlers.Find(IsGet) is not { } getHandler || handlers.TrueForAll(IsGet))
+            return;
+
+        // A GET request doesn't acquire a lock whose name depends on form values.
+        var templates = TemplateLiteral.FindAll(locked, model.Locations[0], context.CancellationToken);
+        if (templates.Any(template => template.Text.Contains("{form:")))
+            return;
+
+        context.ReportDiagnostic(Diagnostic.Create(
+            Rules.LockedGet,
+            GetLocation(locked, model, context.CancellationToken),
+            $"The page handler {getHandler.Name}",
+            "list the methods that acquire the lock: Methods = [\"POST\"]"));
     }
 
     private static bool IsGet(IMethodSymbol handler) =>

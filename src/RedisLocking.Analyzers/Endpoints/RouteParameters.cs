@@ -20,7 +20,8 @@ internal static class RouteParameters
             var end = FindEnd(pattern, index + 1);
             if (end < 0)
                 yield break;
-            var name = pattern[(index + 1)..end].TrimStart('*').Split(NameTerminators)[0].Trim();
+            var parameter = pattern[(index + 1)..end].TrimStart('*');
+            var name = parameter.Split(NameTerminators)[0].Trim();
             if (name.Length > 0)
                 yield return name;
             index = end;

@@ -9,7 +9,7 @@ internal sealed class DatabaseTypes(Compilation compilation)
     private readonly INamedTypeSymbol? _context = compilation.GetTypeByMetadataName("Microsoft.EntityFrameworkCore.DbContext");
     private readonly INamedTypeSymbol? _dapper = compilation.GetTypeByMetadataName("Dapper.SqlMapper");
 
-    public bool Any => (_command ?? _context ?? _dapper) is not null;
+    public bool Any => _command is not null || _context is not null || _dapper is not null;
 
     public bool IsWrite(IMethodSymbol method) => method.Name switch
     {

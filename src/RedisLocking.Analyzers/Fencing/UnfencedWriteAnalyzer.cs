@@ -39,6 +39,7 @@ internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
         context.RegisterOperationBlockEndAction(method.Report);
     }
 
+    /// <summary>Collects the acquisitions, writes and lease checks of one method. Roslyn can call it from multiple threads concurrently.</summary>
     private sealed class LockedMethod
     {
         private readonly ConcurrentBag<IInvocationOperation> _writes = [];
@@ -77,7 +78,8 @@ internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
             var value = argument.Value;
             while (value is IConversionOperation conversion)
                 value = conversion.Operand;
-            return types.IsLease(value.Type) && argument.Parameter is not { Ordinal: 0, ContainingSymbol: IMethodSymbol { Name: "ConfigureAwait" } };
+            var isConfigureAwaitReceiver = argument.Parameter is { Ordinal: 0, ContainingSymbol: IMethodSymbol { Name: "ConfigureAwait" } };
+            return types.IsLease(value.Type) && !isConfigureAwaitReceiver;
         }
     }
 }

@@ -21,7 +21,7 @@ internal readonly struct AcquiredLease
 
     public IOperation? Parent { get; }
 
-    /// <summary>Gets whether the lease is discarded and can never be released, as in <c>await mutex.AcquireAsync(wait);</c>.</summary>
+    /// <summary>Gets a value indicating whether the lease is discarded and can never be released, as in <c>await mutex.AcquireAsync(wait);</c>.</summary>
     public bool IsDiscarded =>
         Parent is IExpressionStatementOperation
         || Parent is ISimpleAssignmentOperation { Target: IDiscardOperation };
@@ -35,7 +35,7 @@ internal readonly struct AcquiredLease
         _ => null,
     };
 
-    /// <summary>Gets whether the lease is used in <c>await using (await …)</c> without a local variable.</summary>
+    /// <summary>Gets a value indicating whether the lease is used in <c>await using (await …)</c> without a local variable.</summary>
     public bool IsUsedWithoutLocal => Parent is IUsingOperation;
 
     public static AcquiredLease From(IInvocationOperation acquire)

@@ -32,44 +32,69 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
     private static void Analyze(SyntaxNodeAnalysisContext context, Lazy<ILookup<string, (string Text, bool IsOnType)>> templates)
     {
         var name = (InterpolatedStringExpressionSyntax)context.Node;
-        var model = context.SemanticModel;
-        var call = (name.Parent as ArgumentSyntax)?.Parent?.Parent;
-        var target = call is BaseObjectCreationExpressionSyntax && GetTypeInfo(call).Type is { Name: "LockName" } created
-            ? created
-            : GetTypeInfo(name).ConvertedType;
+        var target = FindTargetType(context, name);
         if (target?.ToDisplayString().TrimEnd('?') is not ("RedisLocking.LockName" or "RedisLocking.LockNameInterpolatedStringHandler"))
             return;
         if (IsJobOrElectionName(name))
             return;
 
-        var shape = string.Concat(name.Contents.Select(part => part is InterpolationSyntax interpolation
-            ? model.GetConstantValue(interpolation.Expression, context.CancellationToken).Value as string ?? "{}"
-            : ((InterpolatedStringTextSyntax)part).TextToken.ValueText));
+        var shape = string.Concat(name.Contents.Select(part => GetShape(context, part)));
         foreach (var interpolation in name.Contents.OfType<InterpolationSyntax>())
         {
-            var type = GetTypeInfo(interpolation.Expression).Type?.ToDisplayString() ?? "";
+            var type = context.SemanticModel.GetTypeInfo(interpolation.Expression, context.CancellationToken).Type?.ToDisplayString() ?? "";
             var format = interpolation.FormatClause?.FormatStringToken.ValueText;
             if (FindReplacement(interpolation.Expression, type, format, isEscaped: target.Name != "LockName") is not { } advice)
                 continue;
 
-            // An explicit format might be intended to match a string placeholder. For a message, a template also acquires the lock with "True",
-            // and the lock with a time's offset, so templates on types aren't a conflict in these cases.
+            // A custom format might be intended to match a string placeholder, and a shape without words could match unrelated templates.
+            var canMatchTemplate = (format is null or "O" or "o") && shape.Any(char.IsLetterOrDigit);
+
+            // A message also acquires the legacy lock name, which spells a Boolean as "True" and keeps the offset of a time. In these cases,
+            // a template on a message type isn't a conflict.
             var isAlsoLockedByMessage = type is "bool" or "bool?" || format is not null;
-            var matchingTemplate = format is null or "O" or "o" && shape.Any(char.IsLetterOrDigit)
+            var matchingTemplate = canMatchTemplate
                 ? templates.Value[shape].FirstOrDefault(template => !(template.IsOnType && isAlsoLockedByMessage)).Text
                 : null;
             var severity = matchingTemplate is null ? DiagnosticSeverity.Info : DiagnosticSeverity.Warning;
             var subject = matchingTemplate is null ? "A lock template" : $"The lock template '{matchingTemplate}'";
+            var typeName = type.Replace("System.", "");
+            var location = interpolation.GetLocation();
             context.ReportDiagnostic(Diagnostic.Create(
-                Rules.MismatchedFormat, interpolation.GetLocation(), severity, null, null, subject, type.Replace("System.", ""), $"{{{advice}}}"));
+                Rules.MismatchedFormat, location, severity, additionalLocations: null, properties: null, subject, typeName, $"{{{advice}}}"));
         }
+    }
 
-        TypeInfo GetTypeInfo(SyntaxNode node) => model.GetTypeInfo(node, context.CancellationToken);
+    // Returns LockName if the string is an argument of its constructor, and otherwise the type to which the string is converted.
+    private static ITypeSymbol? FindTargetType(SyntaxNodeAnalysisContext context, InterpolatedStringExpressionSyntax name)
+    {
+        var model = context.SemanticModel;
+        var call = (name.Parent as ArgumentSyntax)?.Parent?.Parent;
+        if (call is BaseObjectCreationExpressionSyntax && model.GetTypeInfo(call, context.CancellationToken).Type is { Name: "LockName" } created)
+            return created;
+        return model.GetTypeInfo(name, context.CancellationToken).ConvertedType;
+    }
+
+    private static string GetShape(SyntaxNodeAnalysisContext context, InterpolatedStringContentSyntax part)
+    {
+        if (part is not InterpolationSyntax interpolation)
+            return ((InterpolatedStringTextSyntax)part).TextToken.ValueText;
+
+        var constant = context.SemanticModel.GetConstantValue(interpolation.Expression, context.CancellationToken).Value as string;
+        return constant ?? "{}";
+    }
+
+    // The shape of a name is its text with the content of each placeholder removed.
+    private static string GetTemplateShape(string template)
+    {
+        var literals = template.Split('{', '}').Where((_, index) => index % 2 == 0);
+        return string.Join("{}", literals);
     }
 
     // Templates never produce the name of a job or an election.
     private static bool IsJobOrElectionName(SyntaxNode name) =>
-        name.Ancestors().TakeWhile(node => node is ArgumentSyntax or ArgumentListSyntax or InvocationExpressionSyntax).OfType<InvocationExpressionSyntax>()
+        name.Ancestors()
+            .TakeWhile(node => node is ArgumentSyntax or ArgumentListSyntax or InvocationExpressionSyntax)
+            .OfType<InvocationExpressionSyntax>()
             .Any(call => SourceNames.Unqualified(call.Expression)?.Identifier.ValueText is "Job" or "Election");
 
     // Returns the expression to write instead, or null if the format might be correct. A template escapes the colons in a time, but a plain
@@ -92,13 +117,15 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
         };
     }
 
-    // The shape of a template is its text with the content of each placeholder removed.
-    private static ILookup<string, (string Text, bool IsOnType)> TemplatesByShape(SourceNames names, LockingTypes types) =>
-        (from call in names.Find("Locked", "LockedAttribute", "RequireLock").Select(name => SourceNames.Qualified(name).Parent!)
-         where names.Bind(call) is [IMethodSymbol method] && (types.IsLocked(method.ContainingType) || types.IsRequireLock(method))
-         from arguments in call.ChildNodes().Skip(1)
-         from text in arguments.DescendantNodes(node => names.GetConstantString(node) is null).Select(names.GetConstantString)
-         where text is not null
-         select (Text: text, IsOnType: call.Parent?.Parent is TypeDeclarationSyntax))
-        .ToLookup(template => string.Join("{}", template.Text.Split('{', '}').Where((_, index) => index % 2 == 0)), StringComparer.Ordinal);
+    private static ILookup<string, (string Text, bool IsOnType)> TemplatesByShape(SourceNames names, LockingTypes types)
+    {
+        var templates =
+            from call in names.Find("Locked", "LockedAttribute", "RequireLock").Select(name => SourceNames.Qualified(name).Parent!)
+            where names.Bind(call) is [IMethodSymbol method] && (types.IsLocked(method.ContainingType) || types.IsRequireLock(method))
+            from arguments in call.ChildNodes().Skip(1)
+            from text in arguments.DescendantNodes(node => names.GetConstantString(node) is null).Select(names.GetConstantString)
+            where text is not null
+            select (Text: text, IsOnType: call.Parent?.Parent is TypeDeclarationSyntax);
+        return templates.ToLookup(template => GetTemplateShape(template.Text), StringComparer.Ordinal);
+    }
 }

@@ -14,14 +14,15 @@ internal static class SessionLock
     {
         // For an extension method, the lock is the first argument.
         var acquired = acquire.Instance ?? acquire.Arguments.FirstOrDefault()?.Value;
-        return Unwrap(acquired) switch
-        {
-            IInvocationOperation creation => types.IsSessionLock(creation.TargetMethod),
-            ILocalReferenceOperation { Local: var local } reference => GetAssignedValues(local, reference) is { Count: > 0 } values
-                && values.All(value => Unwrap(value) is IInvocationOperation creation && types.IsSessionLock(creation.TargetMethod)),
-            _ => false,
-        };
+        if (Unwrap(acquired) is not ILocalReferenceOperation reference)
+            return CreatesSessionLock(acquired, types);
+
+        var values = GetAssignedValues(reference.Local, reference);
+        return values.Count > 0 && values.All(value => CreatesSessionLock(value, types));
     }
+
+    private static bool CreatesSessionLock(IOperation? value, LockingTypes types) =>
+        Unwrap(value) is IInvocationOperation creation && types.IsSessionLock(creation.TargetMethod);
 
     private static List<IOperation> GetAssignedValues(ILocalSymbol local, IOperation inside)
     {

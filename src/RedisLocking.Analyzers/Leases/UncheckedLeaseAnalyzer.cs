@@ -43,7 +43,9 @@ internal sealed class UncheckedLeaseAnalyzer : DiagnosticAnalyzer
             return RunsWithoutLock;
         if (lease.Local is { } local)
             return FindProblem(local, LeaseUses.FindAll(local, lease.Value));
-        return LeaseUses.Classify(lease.Value) is LeaseUse.Read or LeaseUse.Release && !IsReportedByCompiler(lease.Value) ? ThrowsOnNull : null;
+
+        var isDereferenced = LeaseUses.Classify(lease.Value) is LeaseUse.Read or LeaseUse.Release;
+        return isDereferenced && !IsReportedByCompiler(lease.Value) ? ThrowsOnNull : null;
     }
 
     private static string? FindProblem(ILocalSymbol local, List<(IOperation Place, LeaseUse Use)> uses)
@@ -52,10 +54,14 @@ internal sealed class UncheckedLeaseAnalyzer : DiagnosticAnalyzer
             return null;
 
         // A using statement accepts null. Every other use throws.
-        var members = uses.Where(use => use.Use is LeaseUse.Read || (use.Use is LeaseUse.Release && use.Place.Parent is IInvocationOperation)).ToList();
-        if (members.Count > 0)
-            return members.All(use => IsReportedByCompiler(use.Place)) ? null : ThrowsOnNull;
-        return local.IsUsing || uses.Any(use => use.Use is LeaseUse.Release) ? RunsWithoutLock : null;
+        var dereferences = uses
+            .Where(use => use.Use is LeaseUse.Read || (use.Use is LeaseUse.Release && use.Place.Parent is IInvocationOperation))
+            .ToList();
+        if (dereferences.Count > 0)
+            return dereferences.All(use => IsReportedByCompiler(use.Place)) ? null : ThrowsOnNull;
+
+        var isReleased = local.IsUsing || uses.Any(use => use.Use is LeaseUse.Release);
+        return isReleased ? RunsWithoutLock : null;
     }
 
     private static bool IsReportedByCompiler(IOperation operation) =>

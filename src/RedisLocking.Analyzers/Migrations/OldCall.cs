@@ -21,7 +21,9 @@ internal sealed class OldCall
     /// <summary>Gets the equivalent <c>ILockProvider</c> method: <c>Mutex</c>, <c>ReadLock</c>, <c>WriteLock</c> or <c>Semaphore</c>.</summary>
     public string Kind { get; }
 
-    /// <summary>Gets whether the call throws if another caller holds the lock. Otherwise, it returns null or a lock that isn't acquired.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the call throws if another caller holds the lock. Otherwise, it returns null or a lock that isn't acquired.
+    /// </summary>
     public bool Throws { get; }
 
     public bool IsRedLock => _acquire.TargetMethod.Name == "CreateLockAsync";
@@ -36,7 +38,10 @@ internal sealed class OldCall
 
     public ExpressionSyntax? CancellationToken => FindArgument("cancellationToken");
 
-    /// <summary>Gets whether an argument, such as the timeout or the cancellation token, is nullable. RedisLocking doesn't accept those types.</summary>
+    /// <summary>
+    /// Gets a value indicating whether an argument, such as the timeout or the cancellation token, is nullable. RedisLocking doesn't accept those
+    /// types.
+    /// </summary>
     public bool HasNullableArgument =>
         _acquire.Arguments.Any(argument => argument.ArgumentKind == ArgumentKind.Explicit
             && WithoutConversion(argument.Value).Type is null or { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T });
@@ -70,8 +75,11 @@ internal sealed class OldCall
     private static IOperation WithoutConversion(IOperation value) =>
         value is IConversionOperation { IsImplicit: true } conversion ? conversion.Operand : value;
 
-    private ExpressionSyntax? FindArgument(string parameter) =>
-        _acquire.Arguments.Concat(_create.Arguments)
-            .FirstOrDefault(argument => argument.Parameter?.Name == parameter && argument.ArgumentKind == ArgumentKind.Explicit)?
-            .Syntax is ArgumentSyntax given ? given.Expression : null;
+    private ExpressionSyntax? FindArgument(string parameter)
+    {
+        var match = _acquire.Arguments
+            .Concat(_create.Arguments)
+            .FirstOrDefault(argument => argument.Parameter?.Name == parameter && argument.ArgumentKind == ArgumentKind.Explicit);
+        return (match?.Syntax as ArgumentSyntax)?.Expression;
+    }
 }

@@ -34,10 +34,13 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
     private static void Analyze(OperationAnalysisContext context, INamedTypeSymbol provider, bool distributedLock, bool redLock)
     {
         var acquire = (IInvocationOperation)context.Operation;
-        if (OldCall.From(acquire) is not { HasNullableArgument: false } old
-            || !(old.IsRedLock ? redLock : distributedLock)
-            || OldHandle.FindUses(acquire) is null
-            || FindProviderName(acquire, provider) is not { } locks)
+        if (OldCall.From(acquire) is not { HasNullableArgument: false } old)
+            return;
+
+        var hasAdapter = old.IsRedLock ? redLock : distributedLock;
+        if (!hasAdapter || OldHandle.FindUses(acquire) is null)
+            return;
+        if (FindProviderName(acquire, provider) is not { } locks)
             return;
 
         context.ReportDiagnostic(Diagnostic.Create(
@@ -55,12 +58,17 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
         var model = acquire.SemanticModel!;
         var isStatic = IsStatic(model.GetEnclosingSymbol(position));
         var found = model.LookupSymbols(position)
-            .Where(symbol => IsProvider(GetVariableType(symbol), provider)
-                && !(isStatic && symbol is IFieldSymbol or IPropertySymbol && !symbol.IsStatic)
-                && !(symbol is ILocalSymbol && symbol.Locations[0].SourceSpan.Start > position))
+            .Where(symbol => IsProvider(GetVariableType(symbol), provider) && IsUsable(symbol))
             .Take(2)
             .ToList();
         return found.Count == 1 ? found[0].Name : null;
+
+        bool IsUsable(ISymbol symbol)
+        {
+            var needsInstance = (symbol is IFieldSymbol or IPropertySymbol) && !symbol.IsStatic;
+            var isDeclaredLater = symbol is ILocalSymbol && symbol.Locations[0].SourceSpan.Start > position;
+            return !(isStatic && needsInstance) && !isDeclaredLater;
+        }
     }
 
     private static ITypeSymbol? GetVariableType(ISymbol symbol) => symbol switch

@@ -37,7 +37,8 @@ internal static class OldHandle
             root = parent;
 
         var members = new List<MemberAccessExpressionSyntax>();
-        var references = root.Descendants().OfType<ILocalReferenceOperation>()
+        var references = root.Descendants()
+            .OfType<ILocalReferenceOperation>()
             .Where(reference => SymbolEqualityComparer.Default.Equals(reference.Local, variable.Symbol));
         foreach (var use in references)
         {

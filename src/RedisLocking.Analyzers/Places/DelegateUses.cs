@@ -17,7 +17,10 @@ internal sealed class DelegateUses(AnalyzedProject project)
     public DelegateUse Find(IMethodSymbol function)
     {
         if (function.MethodKind is not MethodKind.AnonymousFunction)
-            return Find(function.ExplicitInterfaceImplementations.FirstOrDefault()?.Name ?? function.Name, used => MightReferTo(used, function));
+        {
+            var name = function.ExplicitInterfaceImplementations.FirstOrDefault()?.Name ?? function.Name;
+            return Find(name, used => MightReferTo(used, function));
+        }
 
         var lambda = function.DeclaringSyntaxReferences[0].GetSyntax();
         return lambda.Parent?.Parent is VariableDeclaratorSyntax { Parent.Parent: LocalDeclarationStatementSyntax } variable
@@ -25,14 +28,22 @@ internal sealed class DelegateUses(AnalyzedProject project)
             : Classify(lambda);
     }
 
-    // A delegate of a virtual method has the attributes of the override that runs.
-    private bool MightReferTo(ISymbol used, IMethodSymbol function) =>
-        used is IMethodSymbol method
-        && (method.Locations.Any(function.Locations.Contains)
-            || LockingTypes.AreSame(method, function.PartialDefinitionPart)
-            || ((method.IsAbstract || method.IsVirtual || method.IsOverride)
-                && project.WithDerivedTypes(function.ContainingType).SelectMany(TypeNames.WithSupertypes)
-                    .Any(type => LockingTypes.AreSame(type, method.ContainingType))));
+    private bool MightReferTo(ISymbol used, IMethodSymbol function)
+    {
+        if (used is not IMethodSymbol method)
+            return false;
+        if (method.Locations.Any(function.Locations.Contains) || LockingTypes.AreSame(method, function.PartialDefinitionPart))
+            return true;
+
+        // A delegate of a virtual method has the attributes of the override that runs.
+        var isPolymorphic = method.IsAbstract || method.IsVirtual || method.IsOverride;
+        if (!isPolymorphic)
+            return false;
+
+        return project.WithDerivedTypes(function.ContainingType)
+            .SelectMany(TypeNames.WithSupertypes)
+            .Any(type => LockingTypes.AreSame(type, method.ContainingType));
+    }
 
     private static string? GetMethodName(InvocationExpressionSyntax call) => SourceNames.Unqualified(call.Expression)?.Identifier.ValueText;
 
@@ -49,7 +60,10 @@ internal sealed class DelegateUses(AnalyzedProject project)
             : DelegateUse.Passed;
 
     private DelegateUse Find(string name, Func<ISymbol, bool> isFunction) =>
-        project.Names.Find(name).Select(SourceNames.Qualified)
+        project.Names.Find(name)
+            .Select(SourceNames.Qualified)
             .Where(use => !IsCallOrNameOf(use) && project.Names.Bind(use).Any(isFunction))
-            .Select(Classify).DefaultIfEmpty().Max();
+            .Select(Classify)
+            .DefaultIfEmpty(DelegateUse.None)
+            .Max();
 }

@@ -16,21 +16,27 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
             return UnlessDelegate(method, Place.Function);
 
         var family = project.WithDerivedTypes(method.ContainingType).ToList();
-        if (family.Exists(Frameworks.IsIncomplete)
-            || (attribute is AttributeKind.Locked && endpoints?.IsPageModel(method.ContainingType) is true && EndpointTypes.IsPageHandler(method)))
-        {
+        if (family.Exists(Frameworks.IsIncomplete))
             return null;
-        }
+
+        var isPageHandler = endpoints?.IsPageModel(method.ContainingType) is true && EndpointTypes.IsPageHandler(method);
+        if (attribute is AttributeKind.Locked && isPageHandler)
+            return null;
 
         // Blazor converts each event handler to a delegate, so check for components before checking for delegates.
         if (!method.IsStatic && family.Exists(Frameworks.IsComponent))
             return Place.ComponentMethod;
         if (CanBeAction(method) && family.Exists(type => Frameworks.IsController(type) || Frameworks.IsGrpcService(type)))
             return Place.Endpoint;
-        if ((CanBeAction(method) && family.Exists(Frameworks.IsNamedController)) || family.Exists(Frameworks.IsServiceContract))
+
+        var mightBeEndpoint = (CanBeAction(method) && family.Exists(Frameworks.IsNamedController)) || family.Exists(Frameworks.IsServiceContract);
+        if (mightBeEndpoint)
             return null;
 
-        return UnlessDelegate(method, FindFrameworkPlace(family) ?? (MightBeMappedElsewhere(method) ? null : Place.Method));
+        var place = FindFrameworkPlace(family);
+        if (place is null && !MightBeMappedElsewhere(method))
+            place = Place.Method;
+        return UnlessDelegate(method, place);
     }
 
     private static Place? FindFrameworkPlace(List<INamedTypeSymbol> family)
@@ -59,6 +65,7 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
             .Append(method.ReturnType)
             .Any(type => type?.ToDisplayString().Contains("Microsoft.AspNetCore.") is true);
 
+    // A function that is mapped is an endpoint, and the role of one that is passed to other code is unknown. Any other function keeps its place.
     private Place? UnlessDelegate(IMethodSymbol method, Place? place) => _delegates.Find(method) switch
     {
         DelegateUse.Mapped => Place.Endpoint,

@@ -1,6 +1,9 @@
 namespace RedisLocking.Analyzers.Places;
 
-/// <summary>Represents a kind of declaration to which <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c> can be applied.</summary>
+/// <summary>
+/// Represents a kind of declaration to which <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c> can be applied. Code that gives an attribute its
+/// effect is said to read it.
+/// </summary>
 /// <param name="Kinds">The <c>[ReadsLockAttributes]</c> values that cover the declaration. Any one of them is sufficient.</param>
 /// <param name="Name">The description of the declaration in messages.</param>
 /// <param name="LockedAdvice">The advice for <c>[Locked]</c>, or null if RedisLocking reads the attribute here.</param>

@@ -21,7 +21,9 @@ internal sealed class TypePlaces(AnalyzedProject project)
             return Place.Request;
         if (family.Exists(Frameworks.IsInteractive))
             return Place.InteractiveComponent;
-        if (Frameworks.IsComponent(type) && !project.Exports(type) && !family.Exists(Frameworks.IsRoutable))
+
+        var isChildComponent = Frameworks.IsComponent(type) && !project.Exports(type) && !family.Exists(Frameworks.IsRoutable);
+        if (isChildComponent)
             return Place.Component;
         if (family.Exists(IsEndpoint))
             return Place.Endpoint;
@@ -85,9 +87,15 @@ internal sealed class TypePlaces(AnalyzedProject project)
         GetCopiedTypes().Any(copied => FindTypeOfOperand(copied) is null && SourceNames.Unqualified(copied)?.Identifier.ValueText != "EndpointType")
         || DelegateUses.MapsByReflection(project.Names);
 
-    private IEnumerable<ExpressionSyntax> GetCopiedTypes() =>
-        project.Names.Find("WithLockAttributesOf")
-            .Select(name => (SourceNames.Qualified(name).Parent as InvocationExpressionSyntax)?.ArgumentList.Arguments.LastOrDefault()?.Expression ?? name);
+    // WithLockAttributesOf copies the attributes of a type to an endpoint. Returns the expression that specifies the type in each call.
+    private IEnumerable<ExpressionSyntax> GetCopiedTypes()
+    {
+        foreach (var name in project.Names.Find("WithLockAttributesOf"))
+        {
+            var call = SourceNames.Qualified(name).Parent as InvocationExpressionSyntax;
+            yield return call?.ArgumentList.Arguments.LastOrDefault()?.Expression ?? name;
+        }
+    }
 
     private INamedTypeSymbol? FindTypeOfOperand(ExpressionSyntax argument) =>
         argument is TypeOfExpressionSyntax typeOf && project.Names.Bind(typeOf.Type) is [INamedTypeSymbol type] ? type : null;

@@ -21,7 +21,7 @@ internal sealed class AnalyzedProject(Compilation compilation)
 
     public bool IsExecutable => compilation.Options.OutputKind is OutputKind.ConsoleApplication or OutputKind.WindowsApplication;
 
-    /// <summary>Gets whether the project contains xUnit, NUnit, MSTest or TUnit tests.</summary>
+    /// <summary>Gets a value indicating whether the project contains xUnit, NUnit, MSTest or TUnit tests.</summary>
     public bool HasTests =>
         Names.Find("Fact", "Theory", "Test", "TestCase", "TestCaseSource", "TestMethod").Any(name => SourceNames.Qualified(name).Parent is AttributeSyntax);
 
@@ -44,13 +44,15 @@ internal sealed class AnalyzedProject(Compilation compilation)
         container.GetMembers().OfType<INamespaceOrTypeSymbol>()
             .SelectMany(member => member is INamedTypeSymbol type ? GetTypes(type).Prepend(type) : GetTypes(member));
 
-    private bool IsVisible(ISymbol symbol) =>
-        symbol.DeclaredAccessibility switch
+    private bool IsVisible(ISymbol symbol)
+    {
+        var isAccessible = symbol.DeclaredAccessibility switch
         {
             Accessibility.Public or Accessibility.Protected or Accessibility.ProtectedOrInternal => true,
             Accessibility.Internal or Accessibility.ProtectedAndInternal =>
                 Assembly.HasAttribute("System.Runtime.CompilerServices.InternalsVisibleToAttribute"),
             _ => false,
-        }
-        && (symbol.ContainingType is null || IsVisible(symbol.ContainingType));
+        };
+        return isAccessible && (symbol.ContainingType is null || IsVisible(symbol.ContainingType));
+    }
 }

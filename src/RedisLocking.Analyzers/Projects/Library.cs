@@ -36,12 +36,12 @@ internal sealed class Library
     {
         foreach (var reference in compilation.References)
         {
-            if (compilation.GetAssemblyOrModuleSymbol(reference) is IAssemblySymbol assembly
-                && !Packages.Contains(assembly.Name)
-                && (reference is CompilationReference || UsesPackages(assembly) || IsUserReferenceAssembly(assembly)))
-            {
+            if (compilation.GetAssemblyOrModuleSymbol(reference) is not IAssemblySymbol assembly || Packages.Contains(assembly.Name))
+                continue;
+
+            var mightUsePackages = reference is CompilationReference || UsesPackages(assembly) || IsUserReferenceAssembly(assembly);
+            if (mightUsePackages)
                 yield return new Library(assembly, reference);
-            }
         }
     }
 

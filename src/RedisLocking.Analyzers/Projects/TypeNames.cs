@@ -16,8 +16,7 @@ internal static class TypeNames
 
     /// <summary>Determines whether the type is, extends or implements any of the specified types.</summary>
     public static bool Is(this INamedTypeSymbol type, params string[] fullNames) =>
-        type.WithSupertypes().Any(super => fullNames.Any(name =>
-            name.EndsWith(super.Name, StringComparison.Ordinal) && name == $"{super.ContainingNamespace?.ToDisplayString()}.{super.Name}"));
+        type.WithSupertypes().Any(super => fullNames.Any(name => HasFullName(super, name)));
 
     public static bool HasAttribute(this ISymbol symbol, params string[] fullNames) =>
         symbol.GetAttributes().Any(attribute => attribute.AttributeClass?.Is(fullNames) is true);
@@ -28,4 +27,8 @@ internal static class TypeNames
 
     public static bool NameEndsWith(this ISymbol symbol, params string[] suffixes) =>
         suffixes.Any(suffix => symbol.Name.EndsWith(suffix, StringComparison.Ordinal));
+
+    // The simple name is compared first, because formatting the namespace allocates.
+    private static bool HasFullName(INamedTypeSymbol type, string fullName) =>
+        fullName.EndsWith(type.Name, StringComparison.Ordinal) && fullName == $"{type.ContainingNamespace?.ToDisplayString()}.{type.Name}";
 }

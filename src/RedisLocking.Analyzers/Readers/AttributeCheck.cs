@@ -57,12 +57,15 @@ internal sealed class AttributeCheck
     {
         var call = (InvocationExpressionSyntax)context.Node;
         var model = context.SemanticModel;
-        if (SourceNames.Unqualified(call.Expression) is not { } name || !_calls.MightBeAttributed(name.Identifier.ValueText)
-            || model.GetSymbolInfo(call, context.CancellationToken).Symbol is not IMethodSymbol callee)
+        if (SourceNames.Unqualified(call.Expression) is not { } name || !_calls.MightBeAttributed(name.Identifier.ValueText))
+            return null;
+        if (model.GetSymbolInfo(call, context.CancellationToken).Symbol is not IMethodSymbol callee)
             return null;
 
         var caller = model.GetEnclosingSymbol(call.SpanStart, context.CancellationToken) as IMethodSymbol;
-        return callee.GetAttributes().Select(applied => AttributeKinds.Find(applied.AttributeClass)).OfType<AttributeKind>()
+        return callee.GetAttributes()
+            .Select(applied => AttributeKinds.Find(applied.AttributeClass))
+            .OfType<AttributeKind>()
             .Where(kind => _calls.IsUnprotected(call, callee, caller, kind) && !_customReaders.MightRead(kind, Place.Method))
             .Select(kind => Diagnostic.Create(
                 Rules.UnreadAttribute, name.GetLocation(), kind, $"{callee.Name} in this call", "put it on the calling endpoint too"))
@@ -74,8 +77,11 @@ internal sealed class AttributeCheck
     /// <param name="place">An endpoint or a request.</param>
     /// <param name="written">The code as it appears in the message, such as <c>RequireLock</c>.</param>
     /// <param name="location">The location of that code.</param>
-    public Diagnostic? FindMissingRegistration(AttributeKind attribute, Place place, string written, Location location) =>
-        _registrations.FindMissing(attribute, place) is { } advice && !_customReaders.MightRead(attribute, place)
-            ? Diagnostic.Create(Rules.MissingRegistration, location, written, place.Name, advice)
-            : null;
+    public Diagnostic? FindMissingRegistration(AttributeKind attribute, Place place, string written, Location location)
+    {
+        var advice = _registrations.FindMissing(attribute, place);
+        if (advice is null || _customReaders.MightRead(attribute, place))
+            return null;
+        return Diagnostic.Create(Rules.MissingRegistration, location, written, place.Name, advice);
+    }
 }

@@ -10,7 +10,9 @@ namespace RedisLocking.Analyzers.Readers;
 internal sealed class CustomReaders(AnalyzedProject project, LockingTypes types)
 {
     private readonly Lazy<AttributePlaces> _declared = new(() =>
-        project.Libraries.Select(library => library.Assembly).Prepend(project.Assembly)
+        project.Libraries
+            .Select(library => library.Assembly)
+            .Prepend(project.Assembly)
             .SelectMany(types.GetDeclaredPlaces)
             .Aggregate(AttributePlaces.None, (all, places) => all | places));
 
@@ -21,16 +23,20 @@ internal sealed class CustomReaders(AnalyzedProject project, LockingTypes types)
             return place.Kinds.HasFlag(AttributePlaces.Messages) && (_declared.Value.HasFlag(AttributePlaces.Messages) || UsesMessageLocks());
 
         var isDeclared = (_declared.Value & place.Kinds) != AttributePlaces.None;
-        if (isDeclared || InspectsType($"{attribute}Attribute") || (attribute is AttributeKind.Locked && MightLock(place)))
+        if (isDeclared || InspectsType($"{attribute}Attribute"))
+            return true;
+        if (attribute is AttributeKind.Locked && MightLock(place))
             return true;
 
         // A library's code can't be analyzed, but code that implements the attributes needs one of these types.
         return project.Libraries.Any(library => library.UsesAny("ILockProvider", "IDistributedLock"));
     }
 
-    private bool MightLock(Place place) =>
-        (place == Place.Request && (InspectsType("ILockedRequest") || project.Names.Has("LockingBehavior", "LockingStreamBehavior")))
-        || (place.Kinds.HasFlag(AttributePlaces.Messages) && UsesMessageLocks());
+    private bool MightLock(Place place)
+    {
+        var hasCustomBehavior = place == Place.Request && (InspectsType("ILockedRequest") || project.Names.Has("LockingBehavior", "LockingStreamBehavior"));
+        return hasCustomBehavior || (place.Kinds.HasFlag(AttributePlaces.Messages) && UsesMessageLocks());
+    }
 
     private bool UsesMessageLocks() => project.Names.Has("IMessageLocks") || project.Libraries.Any(library => library.UsesAny("IMessageLocks"));
 

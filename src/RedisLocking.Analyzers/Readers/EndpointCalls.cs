@@ -8,6 +8,7 @@ namespace RedisLocking.Analyzers.Readers;
 /// <summary>Finds endpoints that call another endpoint's handler. Only the attributes of the endpoint that a request is routed to take effect.</summary>
 internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces methods)
 {
+    // The names of the functions that have an attribute. The three parents of its name are the attribute, its list, and the declaration.
     private readonly Lazy<HashSet<string?>> _attributed = new(() =>
         [.. project.Names.Find(AttributeKinds.Names).Select(name => DeclaredName(SourceNames.Qualified(name).Parent?.Parent?.Parent))]);
 
@@ -43,8 +44,12 @@ internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces method
     {
         var chain = SourceNames.Qualified(convention);
         var names = chain.DescendantTokens().Select(token => token.ValueText).ToList();
-        return !names.Exists(DelegateUses.IsMap) || chain.Contains(call)
-            || names.Intersect(call.Ancestors().Select(DeclaredName), StringComparer.Ordinal).Any();
+        var isChainedToMap = names.Exists(DelegateUses.IsMap);
+        if (!isChainedToMap || chain.Contains(call))
+            return true;
+
+        var enclosingFunctionNames = call.Ancestors().Select(DeclaredName);
+        return names.Intersect(enclosingFunctionNames, StringComparer.Ordinal).Any();
     }
 
     private static IEnumerable<IMethodSymbol> WithOverridden(IMethodSymbol method) =>

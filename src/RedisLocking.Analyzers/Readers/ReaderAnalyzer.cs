@@ -47,8 +47,10 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
     private static Diagnostic? FindInAttribute(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check)
     {
         var attribute = (AttributeSyntax)context.Node;
-        if (!AttributeKinds.Names.Contains(SourceNames.Unqualified(attribute.Name)?.Identifier.ValueText, StringComparer.Ordinal)
-            || AttributeKinds.Find(Bind(context, attribute)?.ContainingType) is not { } kind)
+        var name = SourceNames.Unqualified(attribute.Name)?.Identifier.ValueText;
+        if (!AttributeKinds.Names.Contains(name, StringComparer.Ordinal))
+            return null;
+        if (AttributeKinds.Find(Bind(context, attribute)?.ContainingType) is not { } kind)
             return null;
 
         var declaration = attribute.Parent!.Parent!;

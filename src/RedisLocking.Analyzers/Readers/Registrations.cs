@@ -29,7 +29,10 @@ internal sealed class Registrations(AnalyzedProject project)
             advice = project.References(package) ? null : $"add the package {package}";
         else if (project.References("RedisLocking") && !project.Names.Has("AddRedisLocking", "AddInMemoryLocking"))
             advice = project.References(package) ? "call builder.AddRedisLocks()" : $"call builder.AddRedisLocks(), and add the package {package}";
-        return advice is null || project.Libraries.Count > 0 || project.HasTests ? null : advice;
+
+        // A referenced library or a test host might make the registration.
+        var mightBeRegisteredElsewhere = advice is not null && (project.Libraries.Count > 0 || project.HasTests);
+        return mightBeRegisteredElsewhere ? null : advice;
     }
 
     private string? FindEndpointAdvice(AttributeKind attribute)
@@ -58,6 +61,7 @@ internal sealed class Registrations(AnalyzedProject project)
 
     // The containing type is checked because other types have methods with these names. A call that doesn't compile yet is treated as a match.
     private bool Calls(string type, params string[] methods) =>
-        project.Names.Find(methods).Select(project.Names.Bind)
+        project.Names.Find(methods)
+            .Select(project.Names.Bind)
             .Any(symbols => symbols.Count == 0 || symbols.Any(method => method.ContainingType?.Name == type));
 }

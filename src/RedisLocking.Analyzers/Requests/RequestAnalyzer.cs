@@ -28,26 +28,29 @@ internal sealed class RequestAnalyzer : DiagnosticAnalyzer
     {
         // An abstract request is never sent. Its derived types are checked instead.
         var type = (INamedTypeSymbol)context.Symbol;
-        if (type.TypeKind is not (TypeKind.Class or TypeKind.Struct) || type.IsAbstract || FindLock(type, types) is not { } locked)
+        if (type.TypeKind is not (TypeKind.Class or TypeKind.Struct) || type.IsAbstract)
+            return;
+        if (FindLock(type, types) is not { } locked)
             return;
 
-        foreach (var inner in TemplateLiteral.FindAll(locked, "Inner", type.Locations[0], context.CancellationToken))
+        // If the type inherits the attribute, it might be valid for other derived types, so diagnostics are reported on the type.
+        var isInherited = types.FindLockedAttribute(type) is null;
+        var typeLocation = type.Locations[0];
+        foreach (var inner in TemplateLiteral.FindAll(locked, "Inner", typeLocation, context.CancellationToken))
         {
-            var location = types.FindLockedAttribute(type) is not null ? inner.Location : type.Locations[0];
+            var location = isInherited ? typeLocation : inner.Location;
             if (RequestPath.ValidateInner(type, inner.Text) is { } error)
                 context.ReportDiagnostic(Diagnostic.Create(Rules.UnknownPlaceholder, location, "Inner of [Locked]", error));
         }
 
-        if (!type.Is("MediatR.IBaseRequest", "MediatR.IStreamRequest") && !project.IsRequestOfFastEndpoint(type))
+        var isRequest = type.Is("MediatR.IBaseRequest", "MediatR.IStreamRequest") || project.IsRequestOfFastEndpoint(type);
+        if (!isRequest)
             return;
 
-        // If the type inherits the attribute, the template might be valid for other derived types, so the diagnostic is reported on
-        // the type.
-        var templates = TemplateLiteral.FindAll(locked, type.Locations[0], context.CancellationToken);
-        PlaceholderError.Report(
-            types.FindLockedAttribute(type) is not null ? templates : templates.Select(template => template with { Location = type.Locations[0] }),
-            placeholder => RequestPath.Validate(type, placeholder),
-            context.ReportDiagnostic);
+        var templates = TemplateLiteral.FindAll(locked, typeLocation, context.CancellationToken);
+        if (isInherited)
+            templates = templates.Select(template => template with { Location = typeLocation });
+        PlaceholderError.Report(templates, placeholder => RequestPath.Validate(type, placeholder), context.ReportDiagnostic);
     }
 
     private static AttributeData? FindLock(INamedTypeSymbol type, LockingTypes types)

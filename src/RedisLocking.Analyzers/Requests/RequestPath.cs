@@ -17,7 +17,7 @@ internal static class RequestPath
         {
             return new PlaceholderError(
                 $"has the source '{source}'; the placeholders of a request are its properties, without a source",
-                PlaceholderError.Rewrite(placeholder, null, placeholder.Path));
+                PlaceholderError.Rewrite(placeholder, source: null, placeholder.Path));
         }
 
         ITypeSymbol owner = request;
@@ -63,8 +63,13 @@ internal static class RequestPath
     {
         var names = properties.Select(property => property.Name).Distinct(StringComparer.Ordinal).ToList();
         var closest = Spelling.FindClosest(segments[index], names);
-        var replacement = closest is null ? null
-            : PlaceholderError.Rewrite(placeholder, null, string.Join(".", segments.Take(index).Append(closest).Concat(segments.Skip(index + 1))));
+        string? replacement = null;
+        if (closest is not null)
+        {
+            var correctedSegments = segments.Select((segment, position) => position == index ? closest : segment);
+            replacement = PlaceholderError.Rewrite(placeholder, source: null, string.Join(".", correctedSegments));
+        }
+
         return new PlaceholderError($"refers to '{segments[index]}'; {owner.Name} {NameList.Format("property", names)}", replacement);
     }
 
@@ -101,7 +106,9 @@ internal static class RequestPath
     {
         if (type.TypeKind is TypeKind.Interface or TypeKind.Array or TypeKind.Dynamic)
             return false;
-        var method = GetTypeHierarchy(type).SelectMany(owner => owner.GetMembers(nameof(ToString))).OfType<IMethodSymbol>()
+        var method = GetTypeHierarchy(type)
+            .SelectMany(owner => owner.GetMembers(nameof(ToString)))
+            .OfType<IMethodSymbol>()
             .FirstOrDefault(method => method is { Parameters.IsEmpty: true, IsStatic: false, DeclaredAccessibility: Accessibility.Public });
         return method is { IsImplicitlyDeclared: false }
             && method.ContainingType.SpecialType is not (SpecialType.System_Object or SpecialType.System_ValueType)

@@ -16,7 +16,8 @@ internal sealed record PlaceholderError(string Description, string? Replacement 
     {
         foreach (var template in templates)
         {
-            if (TemplateParser.Parse(template.Text, out var parsed) is not null)
+            var hasSyntaxError = TemplateParser.Parse(template.Text, out var parsed) is not null;
+            if (hasSyntaxError)
                 continue;
             foreach (var placeholder in parsed!.Placeholders)
             {

@@ -8,7 +8,7 @@ namespace RedisLocking.Analyzers.Templates;
 /// <summary>Represents a constant template in the source code, with its location.</summary>
 internal readonly record struct TemplateLiteral(string Text, Location Location)
 {
-    /// <summary>Gets whether the template is an idempotency <c>Key</c>. Clients can send a key that the handler doesn't read.</summary>
+    /// <summary>Gets a value indicating whether the template is an idempotency <c>Key</c>. Clients can send a key that the handler doesn't read.</summary>
     public bool IsKey { get; init; }
 
     /// <summary>Returns the templates in the arguments of <c>new LockedAttribute(…)</c>, <c>RequireLock(…)</c> or <c>LockTemplate.Parse(…)</c>.</summary>
@@ -28,9 +28,8 @@ internal readonly record struct TemplateLiteral(string Text, Location Location)
         if (locked.ConstructorArguments is not [{ Kind: TypedConstantKind.Array, IsNull: false, Values: var values }])
             yield break;
 
-        var written = (locked.ApplicationSyntaxReference?.GetSyntax(cancellationToken) as AttributeSyntax)?.ArgumentList?.Arguments
-            .Where(argument => argument.NameEquals is null)
-            .ToList();
+        var syntax = locked.ApplicationSyntaxReference?.GetSyntax(cancellationToken) as AttributeSyntax;
+        var written = syntax?.ArgumentList?.Arguments.Where(argument => argument.NameEquals is null).ToList();
         for (var index = 0; index < values.Length; index++)
         {
             if (values[index].Value is not string text)
@@ -41,12 +40,16 @@ internal readonly record struct TemplateLiteral(string Text, Location Location)
     }
 
     /// <summary>Returns the template if the operation sets <c>Key</c> of an <c>IdempotentAttribute</c> or an <c>IdempotencyPolicy</c>.</summary>
-    public static IEnumerable<TemplateLiteral> FindKey(IOperation operation) =>
-        operation is ISimpleAssignmentOperation { Target: IPropertyReferenceOperation { Property.Name: "Key" } key } set
-        && set.Value.ConstantValue.Value is string text
-        && key.Property.ContainingType.ToDisplayString() is "RedisLocking.IdempotentAttribute" or "RedisLocking.IdempotencyPolicy"
-            ? [new TemplateLiteral(text, set.Value.Syntax.GetLocation()) { IsKey = true }]
-            : [];
+    public static IEnumerable<TemplateLiteral> FindKey(IOperation operation)
+    {
+        if (operation is not ISimpleAssignmentOperation { Target: IPropertyReferenceOperation { Property.Name: "Key" } key } assignment)
+            return [];
+        if (assignment.Value.ConstantValue.Value is not string text)
+            return [];
+        if (key.Property.ContainingType.ToDisplayString() is not ("RedisLocking.IdempotentAttribute" or "RedisLocking.IdempotencyPolicy"))
+            return [];
+        return [new TemplateLiteral(text, assignment.Value.Syntax.GetLocation()) { IsKey = true }];
+    }
 
     /// <summary>
     /// Returns the value of an attribute's named argument, such as <c>Key</c>. If the attribute is in a different file than
@@ -56,8 +59,9 @@ internal readonly record struct TemplateLiteral(string Text, Location Location)
     {
         if (attribute?.NamedArguments.FirstOrDefault(argument => argument.Key == setting).Value.Value is not string text)
             return [];
-        var written = (attribute.ApplicationSyntaxReference?.GetSyntax(cancellationToken) as AttributeSyntax)?.ArgumentList?.Arguments
-            .FirstOrDefault(argument => argument.NameEquals?.Name.Identifier.ValueText == setting)?.Expression;
+
+        var syntax = attribute.ApplicationSyntaxReference?.GetSyntax(cancellationToken) as AttributeSyntax;
+        var written = syntax?.ArgumentList?.Arguments.FirstOrDefault(argument => argument.NameEquals?.Name.Identifier.ValueText == setting)?.Expression;
         var location = written is not null && written.SyntaxTree == fallbackLocation.SourceTree ? written.GetLocation() : fallbackLocation;
         return [new TemplateLiteral(text, location) { IsKey = setting is "Key" }];
     }
