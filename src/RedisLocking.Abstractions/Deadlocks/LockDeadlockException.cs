@@ -14,7 +14,7 @@ public sealed class LockDeadlockException : LockConflictException
     /// <param name="cycle">The waits in the cycle, starting with the victim's.</param>
     /// <exception cref="ArgumentException"><paramref name="cycle"/> is empty.</exception>
     public LockDeadlockException(IReadOnlyList<LockWait> cycle)
-        : base(Describe(cycle), cycle[0].Name)
+        : base(DescribeVictim(cycle), cycle[0].Name)
     {
         Cycle = cycle;
         IsVictim = true;
@@ -30,7 +30,7 @@ public sealed class LockDeadlockException : LockConflictException
     /// <param name="retryAfter">The suggested delay before a retry, or null.</param>
     /// <exception cref="ArgumentException"><paramref name="cycle"/> is empty.</exception>
     public LockDeadlockException(LockName name, TimeSpan waited, IReadOnlyList<LockWait> cycle, TimeSpan? retryAfter)
-        : base(Describe(name, waited, cycle), name, retryAfter)
+        : base(DescribeTimeout(name, waited, cycle), name, retryAfter)
         => Cycle = cycle;
 
     /// <summary>
@@ -45,21 +45,25 @@ public sealed class LockDeadlockException : LockConflictException
     /// </summary>
     public IReadOnlyList<LockWait> Cycle { get; }
 
-    private static string Describe(IReadOnlyList<LockWait> cycle)
+    private static string DescribeVictim(IReadOnlyList<LockWait> cycle)
     {
         ThrowIfEmpty(cycle);
-        return Describe($"Deadlock: this caller holds lock '{cycle[^1].Name}' and waited for '{cycle[0].Name}'.", cycle.Zip(cycle.Skip(1)));
+        var introduction = $"Deadlock: this caller holds lock '{cycle[^1].Name}' and waited for '{cycle[0].Name}'.";
+        var otherWaits = cycle.Zip(cycle.Skip(1));
+        return FormatMessage(introduction, otherWaits);
     }
 
-    private static string Describe(LockName name, TimeSpan waited, IReadOnlyList<LockWait> cycle)
+    private static string DescribeTimeout(LockName name, TimeSpan waited, IReadOnlyList<LockWait> cycle)
     {
         ThrowIfEmpty(cycle);
         var introduction = string.Create(
             CultureInfo.InvariantCulture, $"A deadlock prevented the release of lock '{name}'. The wait timed out after {waited.TotalSeconds:0.###} s.");
-        return Describe(introduction, cycle.Prepend(cycle[^1]).Zip(cycle));
+        var allWaits = cycle.Prepend(cycle[^1]).Zip(cycle);
+        return FormatMessage(introduction, allWaits);
     }
 
-    private static string Describe(string introduction, IEnumerable<(LockWait Previous, LockWait Wait)> steps)
+    // Each wait is paired with the previous one in the cycle, which waits for the lock that this caller holds.
+    private static string FormatMessage(string introduction, IEnumerable<(LockWait Previous, LockWait Wait)> steps)
     {
         var text = new StringBuilder(introduction);
         foreach (var (previous, wait) in steps)

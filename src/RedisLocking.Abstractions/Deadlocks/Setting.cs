@@ -22,7 +22,8 @@ internal sealed class Setting<T>
 
     public void Write(T value)
     {
-        if (_lastRead?.Equals(value) != true)
+        var isWriteBack = _lastRead is { } lastRead && lastRead.Equals(value);
+        if (!isWriteBack)
             _value = value;
         _lastRead = null;
     }

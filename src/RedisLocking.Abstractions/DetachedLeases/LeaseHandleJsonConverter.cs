@@ -12,7 +12,7 @@ public sealed class LeaseHandleJsonConverter : JsonConverter<LeaseHandle>
 {
     /// <inheritdoc/>
     public override LeaseHandle Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        reader.TokenType == JsonTokenType.String && LeaseHandle.TryParse(reader.GetString(), null, out var handle)
+        reader.TokenType == JsonTokenType.String && LeaseHandle.TryParse(reader.GetString(), provider: null, out var handle)
             ? handle
             : throw new JsonException("A lease handle must be a string of letters, digits, '-' and '_'.");
 

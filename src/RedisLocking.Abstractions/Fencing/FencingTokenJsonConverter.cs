@@ -15,7 +15,7 @@ public sealed class FencingTokenJsonConverter : JsonConverter<FencingToken>
     public override FencingToken Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.TokenType switch
     {
         JsonTokenType.Number when reader.TryGetInt64(out var value) && value >= 1 => new FencingToken(value),
-        JsonTokenType.String when FencingToken.TryParse(reader.GetString(), null, out var token) => token,
+        JsonTokenType.String when FencingToken.TryParse(reader.GetString(), provider: null, out var token) => token,
         _ => throw new JsonException("A fencing token must be a positive integer."),
     };
 

@@ -22,9 +22,9 @@ public sealed class LockPolicies
     } = new();
 
     /// <summary>
-    /// Gets or sets a value that indicates whether <c>[Locked]</c> leaves request validation to the application. If true, a missing value is handled
-    /// as with <see cref="WhenValueIsMissing.Proceed"/>, unless the policy or the attribute specifies otherwise. A body that can't be read is passed
-    /// to model binding, and no value is rejected because of its characters or its length.
+    /// Gets or sets a value indicating whether <c>[Locked]</c> leaves request validation to the application. If true, a missing value is handled as
+    /// with <see cref="WhenValueIsMissing.Proceed"/>, unless the policy or the attribute specifies otherwise. A body that can't be read is passed to
+    /// model binding, and no value is rejected because of its characters or its length.
     /// </summary>
     /// <value>The default is false. <c>AddRedisLocks</c> sets it to true.</value>
     public bool AcceptAnyValue { get; set; }
@@ -41,7 +41,9 @@ public sealed class LockPolicies
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentNullException.ThrowIfNull(policy);
-        return _named.TryAdd(name, policy) ? this : throw new ArgumentException($"A lock policy '{name}' already exists.", nameof(name));
+        if (!_named.TryAdd(name, policy))
+            throw new ArgumentException($"A lock policy '{name}' already exists.", nameof(name));
+        return this;
     }
 
     /// <summary>Gets the policy with the specified name, or <see cref="Default"/> if the name is null.</summary>
@@ -70,7 +72,11 @@ public sealed class LockPolicies
         }
 
         if (attribute.Ttl is { } ttl)
-            policy = Override(nameof(LockedAttribute.TtlMilliseconds), "between 100 (100 ms) and 86,400,000 (24 h)", ttl, () => policy with { Ttl = ttl });
+        {
+            const string Allowed = "between 100 (100 ms) and 86,400,000 (24 h)";
+            policy = Override(nameof(LockedAttribute.TtlMilliseconds), Allowed, ttl, () => policy with { Ttl = ttl });
+        }
+
         if (attribute.ExplicitMinHold is { } minHold)
         {
             const string Allowed = "between 0 and 86,400,000 (24 h)";
@@ -81,7 +87,9 @@ public sealed class LockPolicies
             policy = policy with { WhenValueIsMissing = whenMissing };
         if (AcceptAnyValue && !policy.MissingValueFlag.IsSet)
             policy = policy with { WhenValueIsMissing = WhenValueIsMissing.Proceed };
-        return attribute.ExplicitMode is null && attribute.ExplicitPermits is null ? policy : WithLockType(policy, attribute);
+
+        var overridesLockType = attribute.ExplicitMode is not null || attribute.ExplicitPermits is not null;
+        return overridesLockType ? WithLockType(policy, attribute) : policy;
     }
 
     private string FormatRemedy(string name)

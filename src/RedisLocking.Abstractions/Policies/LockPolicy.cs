@@ -17,7 +17,7 @@ public sealed record LockPolicy
             : throw new ArgumentOutOfRangeException(nameof(Wait), value, $"{nameof(Wait)} must be 0 or more, or Timeout.InfiniteTimeSpan.");
     }
 
-    /// <summary>Gets whether the lock is acquired as a mutex, a read lock, or a write lock.</summary>
+    /// <summary>Gets the mode in which the lock is acquired: as a mutex, a read lock, or a write lock.</summary>
     /// <value>The default is <see cref="LockMode.Exclusive"/>, which is a mutex.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value isn't a defined enumeration value.</exception>
     /// <exception cref="ArgumentException">The policy also has <see cref="Permits"/>. A semaphore has no read or write mode.</exception>
@@ -74,8 +74,8 @@ public sealed record LockPolicy
     }
 
     /// <summary>
-    /// Gets whether the request completes without waiting for the release to be confirmed, which saves a round trip. A request that immediately
-    /// follows on another application instance might then be rejected, unless it has a <see cref="Wait"/>.
+    /// Gets a value indicating whether the request completes without waiting for the release to be confirmed, which saves a round trip. A request
+    /// that immediately follows on another application instance might then be rejected, unless it has a <see cref="Wait"/>.
     /// </summary>
     /// <value>
     /// The default is null, which uses the provider's setting (false unless configured). The setting is ignored for an unfenced message with

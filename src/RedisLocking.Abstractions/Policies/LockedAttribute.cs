@@ -33,7 +33,7 @@ public sealed class LockedAttribute : Attribute
     /// <value>The default is null, which uses <see cref="LockPolicies.Default"/>.</value>
     public string? Policy { get; set; }
 
-    /// <summary>Gets or sets whether the locks are mutexes, read locks, or write locks. Overrides <see cref="LockPolicy.Mode"/>.</summary>
+    /// <summary>Gets or sets the mode of the locks: mutexes, read locks, or write locks. Overrides <see cref="LockPolicy.Mode"/>.</summary>
     /// <value>If not set, the policy's value applies. Can't be combined with <see cref="Permits"/>.</value>
     public LockMode Mode
     {
@@ -88,7 +88,7 @@ public sealed class LockedAttribute : Attribute
     /// <value>The default is null, which makes no value optional. Each entry must match a placeholder in <see cref="Templates"/>.</value>
     public string[]? OptionalValues { get; set; }
 
-    /// <summary>Gets or sets whether a conflict displays the page and its form again in the browser. The page handler doesn't run.</summary>
+    /// <summary>Gets or sets a value indicating whether a conflict displays the page and its form again in the browser. The page handler doesn't run.</summary>
     /// <value>The default is false, which displays an error page. Applies only to Razor Pages and Blazor pages.</value>
     public bool ShowConflictInForm { get; set; }
 
@@ -107,8 +107,8 @@ public sealed class LockedAttribute : Attribute
     public string[]? Methods { get; set; }
 
     /// <summary>
-    /// Gets or sets whether the request can run under a lock that the current async flow already holds. This applies to a MediatR request that's sent
-    /// by the handler of another request. An endpoint never runs inside another locked flow.
+    /// Gets or sets a value indicating whether the request can run under a lock that the current async flow already holds. This applies to a MediatR
+    /// request that's sent by the handler of another request. An endpoint never runs inside another locked flow.
     /// </summary>
     /// <value>
     /// The default is false, which rejects such a request with an exception, because it would wait for itself. If true, a reader can also run under a

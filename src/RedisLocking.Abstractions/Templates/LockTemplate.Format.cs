@@ -16,6 +16,8 @@ public sealed partial class LockTemplate
     // The length of the prefix that precedes the hash of a long name. It occupies at most 600 bytes, which leaves room for the hash.
     private const int PrefixLength = 200;
 
+    private const int StackBufferLength = 256;
+
     private static readonly SearchValues<char> Braces = SearchValues.Create("{}");
 
     /// <summary>Creates a lock name by inserting the values into the template.</summary>
@@ -27,12 +29,13 @@ public sealed partial class LockTemplate
     /// <exception cref="ArgumentException">The number of values differs from the number of placeholders.</exception>
     public LockName Format(params ReadOnlySpan<string?> values)
     {
-        var text = JoinTruncated(Modify(values, ApplyModifiersAndValidate));
+        var modified = Modify(values, ApplyModifiersAndValidate);
+        var text = JoinTruncated(modified);
         if (Fits(text))
             return new LockName(text);
 
-        var culprit = FindPlaceholderWithLongestValue(values);
-        throw new LockTemplateValueException(culprit, $"makes the name of the lock longer than {LockName.MaxBytes} bytes");
+        var placeholder = FindPlaceholderWithMaxValueLength(values);
+        throw new LockTemplateValueException(placeholder, $"makes the name of the lock longer than {LockName.MaxBytes} bytes");
     }
 
     /// <summary>
@@ -74,7 +77,9 @@ public sealed partial class LockTemplate
                 throw new LockTemplateValueException(placeholder, "holds a control character");
         }
 
-        return modified.AsSpan().ContainsAny(Braces) ? throw new LockTemplateValueException(placeholder, "holds a brace") : modified;
+        if (modified.AsSpan().ContainsAny(Braces))
+            throw new LockTemplateValueException(placeholder, "holds a brace");
+        return modified;
     }
 
     private string[] Modify(ReadOnlySpan<string?> values, Func<LockPlaceholder, string, string> modify)
@@ -103,7 +108,7 @@ public sealed partial class LockTemplate
             return _prefix;
 
         // The buffer starts on the stack, so only the name itself is allocated.
-        var name = new DefaultInterpolatedStringHandler(0, 0, CultureInfo.InvariantCulture, stackalloc char[256]);
+        var name = new DefaultInterpolatedStringHandler(literalLength: 0, formattedCount: 0, CultureInfo.InvariantCulture, stackalloc char[StackBufferLength]);
         name.AppendLiteral(_prefix);
         for (var index = 0; index < values.Length; index++)
         {
@@ -128,15 +133,15 @@ public sealed partial class LockTemplate
         return hasher.GetHexHash();
     }
 
-    private LockPlaceholder FindPlaceholderWithLongestValue(ReadOnlySpan<string?> values)
+    private LockPlaceholder FindPlaceholderWithMaxValueLength(ReadOnlySpan<string?> values)
     {
-        var longest = 0;
+        var maxIndex = 0;
         for (var index = 1; index < values.Length; index++)
         {
-            if (values[index]!.Length > values[longest]!.Length)
-                longest = index;
+            if (values[index]!.Length > values[maxIndex]!.Length)
+                maxIndex = index;
         }
 
-        return _placeholders[longest];
+        return _placeholders[maxIndex];
     }
 }

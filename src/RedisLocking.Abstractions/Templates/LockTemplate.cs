@@ -27,8 +27,11 @@ namespace RedisLocking;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class LockTemplate
 {
+    // The literal text before the first placeholder.
     private readonly string _prefix;
     private readonly LockPlaceholder[] _placeholders;
+
+    // The literal text after each placeholder.
     private readonly string[] _suffixes;
 
     internal LockTemplate(string text, string prefix, LockPlaceholder[] placeholders, string[] suffixes)
@@ -55,7 +58,10 @@ public sealed partial class LockTemplate
     public static LockTemplate Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return TemplateParser.Parse(text, out var template) is { } error ? throw new FormatException(error) : template!;
+        var error = TemplateParser.Parse(text, out var template);
+        if (error is not null)
+            throw new FormatException(error);
+        return template!;
     }
 
     /// <summary>Attempts to parse a template, and returns false if it's invalid. To get the reason, call <see cref="Parse"/>.</summary>

@@ -6,6 +6,8 @@ namespace RedisLocking.Templates;
 /// <summary>Parses a template from left to right and stops at the first error.</summary>
 internal sealed class TemplateParser
 {
+    private const int MaxQuotedLength = 256;
+
     private readonly string _text;
     private readonly StringBuilder _literal = new();
     private readonly List<string> _literals = [];
@@ -20,21 +22,25 @@ internal sealed class TemplateParser
         var parser = new TemplateParser(text);
         var error = parser.ReadTemplate();
         template = error is null ? parser.Build() : null;
-        return error is null ? null : $"The lock template '{Printable.Text(text, 256)}' {error}";
+        return error is null ? null : $"The lock template '{Printable.Text(text, MaxQuotedLength)}' {error}";
     }
 
     private LockTemplate Build() => new(_text, _literals[0], [.. _placeholders], [.. _literals.Skip(1)]);
 
+    // Each parsing step returns null on success. Otherwise, it returns the error as the end of a sentence about the template.
     private string? ReadTemplate()
     {
         if (_text.Length == 0)
             return "is empty. Specify text with placeholders, such as 'order:{id}'.";
-        if (Utf16.IndexOfLoneSurrogate(_text) is var surrogateIndex and >= 0)
+
+        var surrogateIndex = Utf16.IndexOfLoneSurrogate(_text);
+        if (surrogateIndex >= 0)
             return $"is not valid Unicode: it has an unpaired surrogate at index {surrogateIndex}.";
 
         while (_position < _text.Length)
         {
-            if (ReadNext() is { } error)
+            var error = ReadNext();
+            if (error is not null)
                 return error;
         }
 
@@ -54,23 +60,25 @@ internal sealed class TemplateParser
             return null;
         }
 
-        if (_position + 1 < _text.Length && _text[_position + 1] == character)
+        var isEscapedBrace = _position + 1 < _text.Length && _text[_position + 1] == character;
+        if (isEscapedBrace)
         {
             _literal.Append(character);
             _position += 2;
             return null;
         }
 
-        return character == '{'
-            ? ReadPlaceholder()
-            : $"has a '}}' at index {_position} that closes nothing; write '}}}}' for a literal brace.";
+        if (character == '}')
+            return $"has a '}}' at index {_position} that closes nothing; write '}}}}' for a literal brace.";
+        return ReadPlaceholder();
     }
 
     private string? ReadPlaceholder()
     {
         var open = _position;
-        var close = _text.AsSpan(open + 1).IndexOfAny('{', '}') + open + 1;
-        if (close == open || _text[close] == '{')
+        var nextBraceOffset = _text.AsSpan(open + 1).IndexOfAny('{', '}');
+        var close = open + 1 + nextBraceOffset;
+        if (nextBraceOffset < 0 || _text[close] == '{')
             return $"has a '{{' at index {open} that is not closed; write '{{{{' for a literal brace.";
 
         EndLiteral();
@@ -88,10 +96,14 @@ internal sealed class TemplateParser
     {
         var parts = text[1..^1].Split('|');
         var colon = parts[0].IndexOf(':', StringComparison.Ordinal);
-        var (source, path) = colon < 0 ? (null, parts[0]) : (parts[0][..colon], parts[0][(colon + 1)..]);
-        if (path.Length == 0 || path.AsSpan().Trim().Length < path.Length)
+        var source = colon < 0 ? null : parts[0][..colon];
+        var path = colon < 0 ? parts[0] : parts[0][(colon + 1)..];
+        var hasSurroundingWhiteSpace = path.AsSpan().Trim().Length < path.Length;
+        if (path.Length == 0 || hasSurroundingWhiteSpace)
             return $"has the placeholder {text} at index {open}, which names no value; use {{path}} or {{source:path|modifier}}, without spaces.";
-        if (source is not null && (source.Length == 0 || !source.All(char.IsAsciiLetterOrDigit)))
+
+        var isValidSource = source is null || (source.Length > 0 && source.All(char.IsAsciiLetterOrDigit));
+        if (!isValidSource)
             return $"has the placeholder {text} at index {open}, whose source is not made of letters and digits; use {{source:path|modifier}}.";
 
         string[] modifiers = [.. parts.Skip(1)];

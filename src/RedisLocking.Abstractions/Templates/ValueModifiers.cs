@@ -4,7 +4,7 @@ using System.Text;
 
 namespace RedisLocking.Templates;
 
-/// <summary>The modifiers that can follow a <c>|</c> in a placeholder. Each takes and returns valid Unicode.</summary>
+/// <summary>Defines the modifiers that can follow a <c>|</c> in a placeholder. Each takes and returns valid Unicode.</summary>
 internal static class ValueModifiers
 {
     public const string DisplayNames = "lower, upper, trim, hash";
