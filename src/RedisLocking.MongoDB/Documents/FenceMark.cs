@@ -11,12 +11,14 @@ internal sealed class FenceMark(ILockLease lease)
 {
     public const string Field = "_fence";
 
+    private const int HashBytes = 16;
+
     public ILockLease Lease => lease;
 
     /// <summary>
     /// Gets the field path of the mark. It uses 128 bits of the lock name's hash, because the name can contain <c>.</c>, <c>$</c> and user input.
     /// </summary>
-    public string Path { get; } = $"{Field}.{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(lease.Name.Value)), 0, 16)}";
+    public string Path { get; } = $"{Field}.{HashName(lease.Name)}";
 
     public BsonDocument Value => new() { { "token", lease.FencingToken.Value }, { "leaseId", lease.LeaseId } };
 
@@ -26,4 +28,10 @@ internal sealed class FenceMark(ILockLease lease)
         new BsonDocument($"{Path}.token", new BsonDocument("$gt", lease.FencingToken.Value)),
         new BsonDocument { { $"{Path}.token", lease.FencingToken.Value }, { $"{Path}.leaseId", new BsonDocument("$ne", lease.LeaseId) } },
     });
+
+    private static string HashName(LockName name)
+    {
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(name.Value));
+        return Convert.ToHexStringLower(hash.AsSpan(0, HashBytes));
+    }
 }

@@ -3,7 +3,7 @@ using MongoDB.Driver;
 
 namespace RedisLocking.Mongo;
 
-/// <summary>Accesses one document under one lease. Each write checks and sets the lease's marks in the same command.</summary>
+/// <summary>Accesses one document under one lease. Each write checks and sets a <see cref="FenceMark"/> for each lock in the same command.</summary>
 internal sealed class FencedDocument<TDocument>
 {
     private static readonly FindOneAndUpdateOptions<TDocument> ReturnMarked = new() { ReturnDocument = ReturnDocument.After };
@@ -78,7 +78,8 @@ internal sealed class FencedDocument<TDocument>
         {
             var rejectionFilter = mark.RejectionFilter.Add("_id", new BsonDocument("$eq", _id));
             var options = new CountOptions { Collation = collation, Limit = 1 };
-            if (await newest.CountDocumentsAsync(rejectionFilter, options, cancellationToken).ConfigureAwait(false) > 0)
+            var rejectingCount = await newest.CountDocumentsAsync(rejectionFilter, options, cancellationToken).ConfigureAwait(false);
+            if (rejectingCount > 0)
                 throw mark.Lease.CreateRejection($"the document in '{_collection.CollectionNamespace.CollectionName}'");
         }
     }
@@ -92,10 +93,12 @@ internal sealed class FencedDocument<TDocument>
             return new PipelineUpdateDefinition<TDocument>(stages.Cast<BsonDocument>().Append(last).ToArray());
         }
 
-        // Copied, because the driver renders a BsonDocument as itself, and the caller may use it again.
+        // Copy the update, because the driver renders a BsonDocument as the same instance, which the caller might use again.
         var operators = update.DeepClone().AsBsonDocument;
         var marks = _marks.Select(static mark => new BsonElement(mark.Path, mark.Value));
         var fields = operators.GetValue("$set", new BsonDocument()).AsBsonDocument;
-        return operators.Set("$set", fields.Merge(new BsonDocument(marks), overwriteExistingElements: true));
+        fields.Merge(new BsonDocument(marks), overwriteExistingElements: true);
+        operators.Set("$set", fields);
+        return operators;
     }
 }

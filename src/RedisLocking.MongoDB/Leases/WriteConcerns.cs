@@ -2,6 +2,7 @@ using MongoDB.Driver;
 
 namespace RedisLocking.Mongo;
 
+/// <summary>Provides the write concern for fenced writes.</summary>
 internal static class WriteConcerns
 {
     /// <summary>

@@ -61,16 +61,22 @@ public sealed class MongoAnswerStore : IAnswerStore
     public ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(answer);
-        return ExecuteAsync(
-            answer.Name, async () => ToRecord(await _records.WriteAsync(CreateWrite(answer), cancellationToken).ConfigureAwait(false)).Token == answer.Token);
+        return ExecuteAsync(answer.Name, async () =>
+        {
+            var stored = await _records.WriteAsync(CreateWrite(answer), cancellationToken).ConfigureAwait(false);
+            return ToRecord(stored).Token == answer.Token;
+        });
     }
 
     /// <inheritdoc/>
     public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return ExecuteAsync(
-            name, async () => await _records.FindAsync(name, cancellationToken).ConfigureAwait(false) is { } found ? ToRecord(found) : null);
+        return ExecuteAsync(name, async () =>
+        {
+            var stored = await _records.FindAsync(name, cancellationToken).ConfigureAwait(false);
+            return stored is null ? null : ToRecord(stored);
+        });
     }
 
     /// <inheritdoc/>
@@ -81,8 +87,13 @@ public sealed class MongoAnswerStore : IAnswerStore
         var hasExpired = Expressions.Call("$lte", $"${Expressions.EndsAt}", "$$NOW");
         var isRetry = Expressions.Call(
             "$and", Expressions.Call("$not", "$answer"), Expressions.Call("$eq", "$request", request.ToArray()), HasNoLaterToken(token));
-        var begin = new TokenWrite(name, token, Expressions.Call("$or", hasExpired, isRetry), new BsonDocument("request", request.ToArray()), keepFor);
-        return ExecuteAsync(name, async () => ToRecord(await _records.WriteAsync(begin, cancellationToken).ConfigureAwait(false)));
+        var canStart = Expressions.Call("$or", hasExpired, isRetry);
+        var write = new TokenWrite(name, token, canStart, new BsonDocument("request", request.ToArray()), keepFor);
+        return ExecuteAsync(name, async () =>
+        {
+            var stored = await _records.WriteAsync(write, cancellationToken).ConfigureAwait(false);
+            return ToRecord(stored);
+        });
     }
 
     private static TokenWrite CreateWrite(AnswerToKeep response) => new(

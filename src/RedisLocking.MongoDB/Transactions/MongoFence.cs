@@ -76,7 +76,8 @@ public sealed class MongoFence
             {
                 var write = CreateWrite(single.Name, single.FencingToken, single.LeaseId);
                 var fence = await _fences.WriteAsync(session, write, cancellationToken).ConfigureAwait(false);
-                if (fence["token"] != single.FencingToken.Value || fence[LeaseId] != single.LeaseId)
+                var isRecorded = fence["token"] == single.FencingToken.Value && fence[LeaseId] == single.LeaseId;
+                if (!isRecorded)
                     throw single.CreateRejection($"collection '{_fences.Namespace.CollectionName}'");
             }
         });

@@ -53,7 +53,8 @@ internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection
 
     private async Task AbortOlderCoreAsync(LockName name, FencingToken token, CancellationToken cancellationToken)
     {
-        if (await Collection.Find(Expressions.Id(name)).FirstOrDefaultAsync(cancellationToken).ConfigureAwait(false) is not { } list)
+        var list = await Collection.Find(Expressions.Id(name)).FirstOrDefaultAsync(cancellationToken).ConfigureAwait(false);
+        if (list is null)
             return;
 
         var older = list["entries"].AsBsonArray.Where(entry => entry["token"].AsInt64 < token.Value);

@@ -7,13 +7,14 @@ namespace RedisLocking.Mongo;
 /// <summary>Runs a step in the transaction of a session, and makes sure that the transaction commits nothing if the step fails.</summary>
 internal static class SessionTransaction
 {
-    // Limits how long the original exception is delayed if MongoDB doesn't respond. The transaction is doomed even without a response.
+    // Limits how long the original exception is delayed if MongoDB doesn't respond. The commit is prevented even without a response.
     private static readonly TimeSpan DoomTimeout = TimeSpan.FromSeconds(10);
 
     // MongoDB rejects every transaction with this read concern.
     private static readonly TransactionOptions InvalidOptions = new(ReadConcern.Linearizable, writeConcern: WriteConcern.W1);
 
-    /// <exception cref="ArgumentException">The session has no transaction, or belongs to another client than the database.</exception>
+    /// <summary>Runs the step. If it throws, the session commits nothing until the application aborts its transaction.</summary>
+    /// <exception cref="ArgumentException">The session has no transaction, or belongs to a different client than the database.</exception>
     /// <exception cref="InvalidOperationException">The MongoDB server doesn't support transactions.</exception>
     public static async Task RunOrDoomAsync(IClientSessionHandle session, TokenCollection collection, LockName name, Func<Task> step)
     {
@@ -46,7 +47,7 @@ internal static class SessionTransaction
         }
     }
 
-    /// <summary>Returns whether the client is connected to a standalone server, which rejects every command in a transaction.</summary>
+    /// <summary>Determines whether the client is connected to a standalone server, which rejects every command in a transaction.</summary>
     public static bool IsStandalone(IMongoClient client) => client.Cluster.Description.Servers.Any(static server => server.Type == ServerType.Standalone);
 
     public static InvalidOperationException CreateStandaloneException(Exception? failure = null) => new(
@@ -66,12 +67,13 @@ internal static class SessionTransaction
 
         // The driver reports the commit of an unused transaction as successful, so an invalid query is sent in it. That query has a higher transaction
         // number, so that MongoDB fails later commands with TransactionTooOld. WithTransactionAsync would retry NoSuchTransaction for two minutes.
+        var transactionNumber = session.WrappedCoreSession.AdvanceTransactionNumber();
         var query = new BsonDocument
         {
             { "find", collection.CollectionName },
             { "filter", new BsonDocument("$refusedByFence", 1) },
             { "readConcern", ReadConcern.Local.ToBsonDocument() },
-            { "txnNumber", session.WrappedCoreSession.AdvanceTransactionNumber() },
+            { "txnNumber", transactionNumber },
         };
         var database = session.Client.GetDatabase(collection.DatabaseNamespace.DatabaseName);
         Task rejected = database.RunCommandAsync<BsonDocument>(session, query, ReadPreference.Primary, timeout.Token);

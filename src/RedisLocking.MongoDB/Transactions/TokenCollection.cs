@@ -20,12 +20,15 @@ internal sealed class TokenCollection
     private readonly IMongoCollection<BsonDocument> _documents;
     private readonly OpenTransactions _open;
 
+    /// <summary>Initializes the collection without accessing the database.</summary>
     /// <exception cref="ArgumentException"><paramref name="collection"/> isn't a valid name.</exception>
     public TokenCollection(IMongoDatabase database, string collection)
     {
         ArgumentNullException.ThrowIfNull(database);
         ArgumentNullException.ThrowIfNull(collection);
-        if (collection.Length is 0 or > MaxNameLength || !collection.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-'))
+        var isValidName = collection.Length is > 0 and <= MaxNameLength
+            && collection.All(static character => char.IsAsciiLetterOrDigit(character) || character is '_' or '-');
+        if (!isValidName)
         {
             throw new ArgumentException(
                 $"The name of the collection must be 1 to {MaxNameLength} letters (a to z), digits, underscores and hyphens.", nameof(collection));

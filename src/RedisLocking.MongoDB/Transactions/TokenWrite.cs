@@ -24,6 +24,7 @@ internal sealed record TokenWrite(LockName Name, FencingToken Token, BsonDocumen
             // MongoDB skips an update that changes nothing, and a transaction then wouldn't lock the document.
             { "writes", Expressions.Call("$add", Expressions.Call("$ifNull", "$writes", 0L), 1L) },
         };
-        return Expressions.Update("$replaceWith", Expressions.Call("$cond", Condition, next.AddRange(Fields), "$$ROOT"));
+        next.AddRange(Fields);
+        return Expressions.Update("$replaceWith", Expressions.Call("$cond", Condition, next, "$$ROOT"));
     }
 }
