@@ -7,6 +7,6 @@ namespace RedisLocking.Core.Migration;
 /// <param name="Interfaces">The library's interfaces for which the adapter is registered.</param>
 internal sealed record OldLibraryTypes(string Name, string Namespace, Type Adapter, IReadOnlyList<Type> Interfaces)
 {
-    /// <summary>Returns whether the type is the library's own Redis provider or factory.</summary>
+    /// <summary>Determines whether the type is the library's own Redis provider or factory.</summary>
     public bool IsOriginal(Type? type) => type?.Namespace == Namespace && Interfaces.Any(contract => contract.IsAssignableFrom(type));
 }

@@ -35,6 +35,7 @@ internal sealed class OldRegistrationCheck(IServiceProvider services, IServiceCo
         if (service.ImplementationFactory is not { } factory)
             return service.ImplementationType ?? service.ImplementationInstance?.GetType();
 
+        // The factory's runtime type is Func<IServiceProvider, TImplementation>, so its last type argument is the declared return type.
         var returnType = factory.GetType().GenericTypeArguments[^1];
         return returnType.IsInterface || returnType == typeof(object) ? null : returnType;
     }
@@ -45,7 +46,8 @@ internal sealed class OldRegistrationCheck(IServiceProvider services, IServiceCo
             return;
 
         // The application can also call TogetherWith on the provider itself.
-        if (ProviderFeatures.Find<TogetherProvider>(services.GetRequiredService<ILockProvider>()) is not null)
+        var usesBothLibraries = ProviderFeatures.Find<TogetherProvider>(services.GetRequiredService<ILockProvider>()) is not null;
+        if (usesBothLibraries)
             return;
 
         services.GetService<ILoggerFactory>()?.CreateLogger(AdapterLog.Category).OldLibraryStillRegistered(serviceType.Name, library.Name);
@@ -61,7 +63,7 @@ internal sealed class OldRegistrationCheck(IServiceProvider services, IServiceCo
         return library.Interfaces.FirstOrDefault(contract => HasOldFactory(unkeyed.FindAll(service => service.ServiceType == contract)));
     }
 
-    /// <summary>Returns whether the registrations of one interface include a factory that appears to create the old library's provider.</summary>
+    /// <summary>Determines whether the registrations of one interface include a factory that appears to create the old library's provider.</summary>
     private bool HasOldFactory(List<ServiceDescriptor> candidates)
     {
         // The container never runs a factory that the adapter replaces, so the check doesn't run it either. It's a leftover in any case.

@@ -7,11 +7,11 @@ internal abstract class HttpCaller
 {
     protected abstract bool HasDisconnected { get; }
 
-    /// <summary>Returns whether a message's placeholder refers to a value of the HTTP request instead of a property.</summary>
+    /// <summary>Determines whether a message's placeholder refers to a value of the HTTP request instead of a property.</summary>
     public static bool ProvidesValue(LockPlaceholder placeholder) => PlaceholderSources.IsAvailableToMessages(placeholder.Source);
 
     /// <summary>
-    /// Returns whether the client of the current HTTP request has disconnected. In that case, the work of a successful handler is still committed.
+    /// Determines whether the client of the current HTTP request has disconnected. In that case, the work of a successful handler is still committed.
     /// </summary>
     public static bool HasClientDisconnected(IServiceProvider scope) => scope.GetService(typeof(HttpCaller)) is HttpCaller { HasDisconnected: true };
 

@@ -54,9 +54,9 @@ internal sealed record LockedMessage
         var computesName = type.IsAssignableTo(typeof(ILockedMessage));
         if (attribute is null && !computesName)
         {
-            return type.IsFenced()
-                ? throw new LockedMessageException(type, "it is [Fenced], but has no lock that could guard its transaction; add [Locked(\"order:{Id}\")]")
-                : null;
+            if (type.IsFenced())
+                throw new LockedMessageException(type, "it is [Fenced], but has no lock that could guard its transaction; add [Locked(\"order:{Id}\")]");
+            return null;
         }
 
         attribute ??= new LockedAttribute();
@@ -64,14 +64,16 @@ internal sealed record LockedMessage
             throw new LockedMessageException(type, $"{nameof(LockedAttribute.ShowConflictInForm)} applies only to pages; remove it from [Locked]");
         if (attribute.Inner is { } inner)
             return CreateForWrapper(type, attribute, inner);
+
         var hasTemplates = attribute.Templates.Count > 0;
-        if (computesName == hasTemplates)
+        if (computesName && hasTemplates)
         {
-            throw new LockedMessageException(type, computesName
-                ? $"it has two names, in the templates of [Locked] and in its {nameof(ILockedMessage.LockName)}; remove one of them"
-                : "[Locked] has no template, as in [Locked(\"order:{Id}\")]");
+            throw new LockedMessageException(
+                type, $"it has two names, in the templates of [Locked] and in its {nameof(ILockedMessage.LockName)}; remove one of them");
         }
 
+        if (!computesName && !hasTemplates)
+            throw new LockedMessageException(type, "[Locked] has no template, as in [Locked(\"order:{Id}\")]");
         if (attribute.Methods is not null)
             throw new LockedMessageException(type, $"{nameof(LockedAttribute.Methods)} of [Locked] are HTTP methods, which only an endpoint has; remove them");
 
@@ -91,14 +93,21 @@ internal sealed record LockedMessage
     }
 
     /// <summary>
-    /// Returns whether the type's <see cref="LockedAttribute.Inner"/> refers to a collection or a scalar value, which can never be a locked message.
+    /// Determines whether the type's <see cref="LockedAttribute.Inner"/> refers to a collection or a scalar value, which can never be a locked
+    /// message.
     /// </summary>
-    public static bool HasInvalidInner(Type type) =>
-        type.GetCustomAttribute<LockedAttribute>(inherit: true)?.Inner is { } inner
-        && PlaceholderPath.GetProperty(type, type, inner, nameof(LockedAttribute.Inner)).PropertyType is var declared
-        && (Nullable.GetUnderlyingType(declared) ?? declared) is var wrapped
-        && !wrapped.HasLock()
-        && (wrapped.IsPrimitive || wrapped.IsAssignableTo(typeof(IFormattable)) || wrapped.IsAssignableTo(typeof(IEnumerable)));
+    public static bool HasInvalidInner(Type type)
+    {
+        if (type.GetCustomAttribute<LockedAttribute>(inherit: true)?.Inner is not { } inner)
+            return false;
+
+        var declaredType = PlaceholderPath.GetProperty(type, type, inner, nameof(LockedAttribute.Inner)).PropertyType;
+        var innerType = Nullable.GetUnderlyingType(declaredType) ?? declaredType;
+        if (innerType.HasLock())
+            return false;
+
+        return innerType.IsPrimitive || innerType.IsAssignableTo(typeof(IFormattable)) || innerType.IsAssignableTo(typeof(IEnumerable));
+    }
 
     /// <summary>Returns a copy of these settings for use by a wrapper. The transaction still belongs to the inner message.</summary>
     public LockedMessage ForWrapper(Type wrapper) => this with { Type = wrapper, Fenced = null, IsForInner = true };
@@ -111,6 +120,7 @@ internal sealed record LockedMessage
             _ = GetReader(placeholder, services);
     }
 
+    /// <summary>Returns the names of the locks that the message must acquire.</summary>
     /// <exception cref="LockTemplateValueException">A value in the message can't be used in a lock name.</exception>
     public RequestNames GetNames(object message, IServiceProvider? services = null)
     {
@@ -122,11 +132,20 @@ internal sealed record LockedMessage
             var template = Templates[index];
             var values = new PlaceholderValue[_paths[index].Length];
             for (var position = 0; position < values.Length; position++)
-                values[position] = _paths[index][position]?.Read(message) ?? PlaceholderValue.FromText(GetReader(template.Placeholders[position], services)());
+                values[position] = ReadValue(_paths[index][position], template.Placeholders[position], message, services);
             names.Add(template, values);
         }
 
         return names;
+    }
+
+    private PlaceholderValue ReadValue(PlaceholderPath? path, LockPlaceholder placeholder, object message, IServiceProvider? services)
+    {
+        if (path is not null)
+            return path.Read(message);
+
+        var readFromHttpRequest = GetReader(placeholder, services);
+        return PlaceholderValue.FromText(readFromHttpRequest());
     }
 
     private Func<string?> GetReader(LockPlaceholder placeholder, IServiceProvider? services)
@@ -159,12 +178,17 @@ internal sealed record LockedMessage
 
     private static object[] GetFencingAttributes(Type type) => [.. type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Distinct()];
 
-    private static IFencedWork? FindFenced(Type type, LockPolicy policy) => GetFencingAttributes(type) switch
+    private static IFencedWork? FindFenced(Type type, LockPolicy policy)
     {
-        [] => null,
-        [_, _, ..] => throw new LockedMessageException(type, FencingRules.TwoDatabases),
-        _ when !policy.CanGuard() => throw new LockedMessageException(type, FencingRules.ManyHolders),
-        _ when policy.WhenUnavailable == WhenUnavailable.Proceed => throw new LockedMessageException(type, FencingRules.Proceeds),
-        [var only] => (IFencedWork)only,
-    };
+        var attributes = GetFencingAttributes(type);
+        if (attributes.Length == 0)
+            return null;
+        if (attributes.Length > 1)
+            throw new LockedMessageException(type, FencingRules.TwoDatabases);
+        if (!policy.CanGuard())
+            throw new LockedMessageException(type, FencingRules.ManyHolders);
+        if (policy.WhenUnavailable == WhenUnavailable.Proceed)
+            throw new LockedMessageException(type, FencingRules.Proceeds);
+        return (IFencedWork)attributes[0];
+    }
 }

@@ -24,15 +24,26 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
     public async ValueTask<LockSetAttempt> TryAcquireAsync(
         RequestNames names, OpenTransaction? transaction, ApplicationTransactions? scope, CancellationToken cancellationToken)
     {
-        var kept = transaction?.DeferredLeases ?? (Policy.CanGuard() ? scope?.DeferredLeases : null);
-        DeferredLeaseSet[] lenders = [.. transaction is null ? [] : new[] { transaction.DeferredLeases }, .. scope?.Lenders ?? []];
+        var deferredLeases = transaction?.DeferredLeases;
+        if (deferredLeases is null && Policy.CanGuard())
+            deferredLeases = scope?.DeferredLeases;
+
+        // A lender has the leases of previous requests in the same transaction, which this message can borrow.
+        var scopeLenders = scope?.Lenders ?? [];
+        DeferredLeaseSet[] lenders = transaction is null ? scopeLenders : [transaction.DeferredLeases, .. scopeLenders];
         var shared = FindHeld(names);
         LockSetAttempt attempt;
         try
         {
-            attempt = shared is null && lenders.Length == 0
-                ? await _locks.TryAcquireAsync(names.All, cancellationToken).ConfigureAwait(false)
-                : await AcquireRemainingAsync([.. names.All.Distinct()], shared ?? [], lenders, kept, cancellationToken).ConfigureAwait(false);
+            if (shared is null && lenders.Length == 0)
+            {
+                attempt = await _locks.TryAcquireAsync(names.All, cancellationToken).ConfigureAwait(false);
+            }
+            else
+            {
+                LockName[] distinctNames = [.. names.All.Distinct()];
+                attempt = await AcquireRemainingAsync(distinctNames, shared ?? [], lenders, deferredLeases, cancellationToken).ConfigureAwait(false);
+            }
         }
         catch (LockUnavailableException unavailable) when (Policy.WhenUnavailable == WhenUnavailable.Proceed && !unavailable.IsOtherKind)
         {
@@ -73,14 +84,15 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
                 }
             }
 
-            (held ??= []).Add(SharedLease.Create(lease, LockAccess.From(Policy), $"Request {settings.Type.FullName}"));
+            held ??= [];
+            held.Add(SharedLease.Create(lease, LockAccess.From(Policy), $"Request {settings.Type.FullName}"));
         }
 
         return held;
     }
 
     private async ValueTask<LockSetAttempt> AcquireRemainingAsync(
-        LockName[] names, List<ILockLease> leases, DeferredLeaseSet[] lenders, DeferredLeaseSet? kept, CancellationToken cancellationToken)
+        LockName[] names, List<ILockLease> leases, DeferredLeaseSet[] lenders, DeferredLeaseSet? deferredLeases, CancellationToken cancellationToken)
     {
         ILockLease? combined = null;
         try
@@ -89,29 +101,39 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
             {
                 foreach (var name in GetMissingNames())
                 {
-                    if (await lender.TryBorrowAsync(name, Policy).ConfigureAwait(false) is { } borrowed)
+                    var borrowed = await lender.TryBorrowAsync(name, Policy).ConfigureAwait(false);
+                    if (borrowed is not null)
                         leases.Add(borrowed);
                 }
             }
 
             if (GetMissingNames() is { Length: > 0 } others)
             {
-                Array.ForEach(lenders, static lender => lender.LendToFlow());
+                foreach (var lender in lenders)
+                    lender.LendToFlow();
+
                 var attempt = await _locks.TryAcquireAsync(others, cancellationToken).ConfigureAwait(false);
                 if (attempt.Lease is null)
                     return attempt;
-                leases.AddRange(attempt.Lease.Flatten().Select(single => kept?.Keep(single, Policy) ?? single));
+                foreach (var single in attempt.Lease.Flatten())
+                {
+                    var requestLease = deferredLeases is null ? single : deferredLeases.Keep(single, Policy);
+                    leases.Add(requestLease);
+                }
             }
 
             // Order the leases by the list of names, as if they had been acquired together.
             ILockLease[] parts = [.. names.Select(name => leases.First(lease => lease.Name == name))];
             combined = parts is [var only] ? only : new JointLease(parts);
-            return new LockSetAttempt(combined, null);
+            return new LockSetAttempt(combined, ConflictingName: null);
         }
         finally
         {
-            foreach (var borrowed in combined is null ? leases : [])
-                await borrowed.DisposeAsync().ConfigureAwait(false);
+            if (combined is null)
+            {
+                foreach (var lease in leases)
+                    await lease.DisposeAsync().ConfigureAwait(false);
+            }
         }
 
         LockName[] GetMissingNames() => [.. names.Except(leases.Select(static lease => lease.Name))];

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace RedisLocking.Core.Attributes.Messages;
 
-/// <summary>The metrics of locked messages.</summary>
+/// <summary>Records the metrics of locked messages.</summary>
 internal static class MessageMetrics
 {
     // The meter is static because the public constructors of the MediatR behaviors don't receive an IMeterFactory.

@@ -27,10 +27,21 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         LockedMessage.Find(type, policies ?? new LockPolicies()) is { } settings ? new MessageTypeLocks(settings, locks, policies, logger, root) : null;
 
     /// <summary>Creates the object that runs one message. A wrapper uses the locks of its inner message.</summary>
-    public RunningMessage Begin(object message, IServiceProvider? scope, CancellationToken cancellationToken) =>
-        settings.Inner?.GetValue(message) is { } inner && _innerLocks.GetOrAdd(inner.GetType(), FindForInner) is { } innerLocks
-            ? innerLocks.Begin(inner, scope, cancellationToken)
-            : new RunningMessage(this, settings.Inner is null ? message : null, scope, cancellationToken);
+    public RunningMessage Begin(object message, IServiceProvider? scope, CancellationToken cancellationToken)
+    {
+        if (settings.Inner is null)
+            return new RunningMessage(this, message, scope, cancellationToken);
+
+        if (settings.Inner.GetValue(message) is { } inner)
+        {
+            var innerLocks = _innerLocks.GetOrAdd(inner.GetType(), FindForInner);
+            if (innerLocks is not null)
+                return innerLocks.Begin(inner, scope, cancellationToken);
+        }
+
+        // The inner message is null or has no lock.
+        return new RunningMessage(this, message: null, scope, cancellationToken);
+    }
 
     public RequestNames GetNames(object message, IServiceProvider? scope) => settings.GetNames(message, scope ?? root);
 
@@ -41,7 +52,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         var messageType = settings.Type.FullName!;
         MessageMetrics.CountSkippedLock(messageType, missingValues[0].Placeholder.Text);
 
-        // Without AcceptsAny, the application has explicitly set WhenValueIsMissing to Proceed.
+        // Without AcceptAnyValue, the application has explicitly set WhenValueIsMissing to Proceed.
         if (!settings.Rules.AcceptsAny)
             return;
 

@@ -23,6 +23,7 @@ internal sealed class PlaceholderPath
     private readonly bool _hasCanonicalForm;
     private readonly string? _format;
 
+    /// <summary>Resolves the path of the placeholder to the property getters of the message type.</summary>
     /// <exception cref="LockedMessageException">The path doesn't exist, or doesn't refer to a scalar value.</exception>
     public PlaceholderPath(Type message, LockPlaceholder placeholder)
     {
@@ -49,6 +50,7 @@ internal sealed class PlaceholderPath
         }
     }
 
+    /// <summary>Gets a readable public property of <paramref name="type"/>. The message type and the referrer are used only in the error message.</summary>
     /// <exception cref="LockedMessageException">The type has no such property.</exception>
     public static PropertyInfo GetProperty(Type message, Type type, string name, string referencedBy) =>
         GetReadableProperties(type).FirstOrDefault(property => property.Name == name)
@@ -82,7 +84,10 @@ internal sealed class PlaceholderPath
 
     private static string DescribeProperties(Type type)
     {
-        var names = GetReadableProperties(type).Select(property => property.Name).Distinct(StringComparer.Ordinal).ToList();
+        var names = GetReadableProperties(type)
+            .Select(property => property.Name)
+            .Distinct(StringComparer.Ordinal)
+            .ToList();
         return names.Count == 0 ? "no properties" : $"the properties {string.Join(", ", names)}";
     }
 

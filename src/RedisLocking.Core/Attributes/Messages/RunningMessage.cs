@@ -38,7 +38,7 @@ internal sealed class RunningMessage : RunningRequest
         Transactions = ApplicationTransactions.From(scope);
     }
 
-    /// <summary>Gets whether this request is a wrapper that acquires the locks on behalf of its inner message.</summary>
+    /// <summary>Gets a value indicating whether this request is a wrapper that acquires the locks on behalf of its inner message.</summary>
     public bool IsWrapper => _locks.Settings.IsForInner;
 
     /// <summary>Gets the cancellation token for the handler. It's canceled when the sender's token is canceled or the lease is lost.</summary>
@@ -57,14 +57,24 @@ internal sealed class RunningMessage : RunningRequest
     public Task<TResult> HandleAsync<TResult>(Func<CancellationToken, Task<TResult>> work, Func<LockConflictException, TResult>? onConflict) =>
         RunAsync(async () =>
         {
-            if (_message is not null && await TakeTurnAsync(Scope, _caller).ConfigureAwait(false) is { } sender)
-                Join(sender.Transaction!, sender);
-            if (await AcquireAsync(Transaction).ConfigureAwait(false) is { } conflict)
+            if (_message is not null)
+            {
+                var sender = await TakeTurnAsync(Scope, _caller).ConfigureAwait(false);
+                if (sender is not null)
+                    Join(sender.Transaction!, sender);
+            }
+
+            var conflict = await AcquireAsync(Transaction).ConfigureAwait(false);
+            if (conflict is not null)
                 return onConflict is null ? throw conflict : onConflict(conflict);
 
             try
             {
-                var result = await (_locks.Settings.Fenced is { } fenced ? RunFencedAsync(fenced, work) : work(Token)).ConfigureAwait(false);
+                TResult result;
+                if (_locks.Settings.Fenced is { } fenced)
+                    result = await RunFencedAsync(fenced, work).ConfigureAwait(false);
+                else
+                    result = await work(Token).ConfigureAwait(false);
                 RecordSuccess();
                 return result;
             }
@@ -84,8 +94,15 @@ internal sealed class RunningMessage : RunningRequest
     {
         try
         {
-            if (lease is not null && _hasSucceeded && AbortsOnLoss && (IsLost || !await lease.ReleaseAsync().ConfigureAwait(false)))
-                throw Loss(stopped: null);
+            if (lease is not null && _hasSucceeded && AbortsOnLoss)
+            {
+                if (IsLost)
+                    throw Loss(stopped: null);
+
+                var wasHeld = await lease.ReleaseAsync().ConfigureAwait(false);
+                if (!wasHeld)
+                    throw Loss(stopped: null);
+            }
         }
         catch (LockUnavailableException)
         {
@@ -135,8 +152,10 @@ internal sealed class RunningMessage : RunningRequest
         async Task<TResult> WorkAndCommitAsync()
         {
             var result = await work(Token).ConfigureAwait(false);
-            var isStopped = Token.IsCancellationRequested && !HttpCaller.HasClientDisconnected(Scope!);
-            await run.CommitAsync(answer: null, isStopped ? Token : CancellationToken.None).ConfigureAwait(false);
+
+            // The work of a successful handler is still committed if the HTTP client has disconnected.
+            var isCanceled = Token.IsCancellationRequested && !HttpCaller.HasClientDisconnected(Scope!);
+            await run.CommitAsync(answer: null, isCanceled ? Token : CancellationToken.None).ConfigureAwait(false);
             foreach (var request in InCurrentFlow())
                 request.CommittedMessage ??= _message!.GetType();
             return result;
@@ -145,10 +164,14 @@ internal sealed class RunningMessage : RunningRequest
 
     private async IAsyncEnumerable<TItem> ItemsAsync<TItem>(Func<IAsyncEnumerable<TItem>> work)
     {
-        var sender = _message is null ? null : await TakeTurnAsync(Scope, _caller).ConfigureAwait(false);
+        RunningRequest? sender = null;
+        if (_message is not null)
+            sender = await TakeTurnAsync(Scope, _caller).ConfigureAwait(false);
+
         try
         {
-            if (await AcquireAsync(sender?.Transaction).ConfigureAwait(false) is { } conflict)
+            var conflict = await AcquireAsync(sender?.Transaction).ConfigureAwait(false);
+            if (conflict is not null)
                 throw conflict;
         }
         finally
@@ -178,7 +201,9 @@ internal sealed class RunningMessage : RunningRequest
         try
         {
             var moved = await items.MoveNextAsync().ConfigureAwait(false);
-            return AbortsOnLoss && IsLost ? throw Loss(stopped: null) : moved;
+            if (AbortsOnLoss && IsLost)
+                throw Loss(stopped: null);
+            return moved;
         }
         catch (OperationCanceledException stopped) when (IsStoppedByLoss)
         {

@@ -8,6 +8,7 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
 {
     public LockPolicy Policy => policy;
 
+    /// <summary>Acquires all of the locks, and returns either their lease or the conflict.</summary>
     /// <param name="names">The lock names in template order. Duplicate names are acquired once.</param>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     public async ValueTask<LockSetAttempt> TryAcquireAsync(IReadOnlyList<LockName> names, CancellationToken cancellationToken)
@@ -17,13 +18,16 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
         try
         {
             var isSingleAttempt = distinctNames.Count == 1 && policy.Wait == TimeSpan.Zero;
-            var attempt = isSingleAttempt ? TryWithoutWaitAsync(target, cancellationToken) : WaitAsync(target, cancellationToken);
-            var lease = await attempt.ConfigureAwait(false);
-            return lease is null ? new LockSetAttempt(null, distinctNames[0]) : new LockSetAttempt(lease, null);
+            ILockLease? lease;
+            if (isSingleAttempt)
+                lease = await TryWithoutWaitAsync(target, cancellationToken).ConfigureAwait(false);
+            else
+                lease = await WaitAsync(target, cancellationToken).ConfigureAwait(false);
+            return lease is null ? new LockSetAttempt(Lease: null, distinctNames[0]) : new LockSetAttempt(lease, ConflictingName: null);
         }
         catch (LockConflictException conflict)
         {
-            return new LockSetAttempt(null, conflict.Name, conflict as LockDeadlockException);
+            return new LockSetAttempt(Lease: null, conflict.Name, conflict as LockDeadlockException);
         }
     }
 
@@ -56,7 +60,11 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
             lease = null;
         }
 
-        return lease ?? await target.TryAcquireAsync(policy.Wait, cancellationToken).ConfigureAwait(false);
+        if (lease is not null)
+            return lease;
+
+        // Only a test double that doesn't configure AcquireAsync gets here.
+        return await target.TryAcquireAsync(policy.Wait, cancellationToken).ConfigureAwait(false);
     }
 
     private IDistributedLock CreateLock(LockName name) => policy switch

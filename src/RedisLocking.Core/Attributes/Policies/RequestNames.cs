@@ -16,21 +16,21 @@ internal sealed class RequestNames(ValueRules rules)
     private readonly List<LockName> _all = new(capacity: 1);
     private List<LockName>? _respelled;
     private List<MissingValue>? _missingValues;
-    private int _current;
+    private int _currentCount;
 
-    /// <summary>The current names in template order, followed by the legacy names. The list can contain duplicates.</summary>
+    /// <summary>Gets the current names in template order, followed by the legacy names. The list can contain duplicates.</summary>
     public IReadOnlyList<LockName> All => _all;
 
-    /// <summary>The names without the legacy names.</summary>
-    public IEnumerable<LockName> Current => _all.Take(_current);
+    /// <summary>Gets the names without the legacy names.</summary>
+    public IEnumerable<LockName> Current => _all.Take(_currentCount);
 
-    /// <summary>Whether a template added no name because one of its values is missing, even if that value is optional.</summary>
+    /// <summary>Gets a value indicating whether a template added no name because one of its values is missing, even if that value is optional.</summary>
     public bool HasSkippedTemplate { get; private set; }
 
-    /// <summary>The missing values of the templates that were skipped although they lack no optional value.</summary>
+    /// <summary>Gets the missing values of the skipped templates, excluding templates that lack an optional value.</summary>
     public IReadOnlyList<MissingValue> MissingValues => (IReadOnlyList<MissingValue>?)_missingValues ?? [];
 
-    /// <summary>The placeholder of the first of <see cref="MissingValues"/>, or null.</summary>
+    /// <summary>Gets the placeholder of the first of <see cref="MissingValues"/>, or null.</summary>
     public LockPlaceholder? Missing => _missingValues?[0].Placeholder;
 
     /// <summary>Determines whether a previous version used a different name, or no name, instead of this one.</summary>
@@ -43,7 +43,10 @@ internal sealed class RequestNames(ValueRules rules)
         if (_respelled is null || all.Parts.Count < 2)
             return all;
 
-        ILockLease[] current = [.. all.Flatten().Where(part => _all.IndexOf(part.Name) < _current).OrderBy(part => _all.IndexOf(part.Name))];
+        var current = all.Flatten()
+            .Where(part => _all.IndexOf(part.Name) < _currentCount)
+            .OrderBy(part => _all.IndexOf(part.Name))
+            .ToArray();
         return current is [var only] ? only : new JointLease(current);
     }
 
@@ -51,12 +54,17 @@ internal sealed class RequestNames(ValueRules rules)
     public void IncludePrevious(RequestNames previous)
     {
         _respelled = [.. Current.Where(name => !previous.Current.Contains(name) || previous.IsRespelled(name))];
-        _all.RemoveRange(_current, _all.Count - _current);
+        _all.RemoveRange(_currentCount, _all.Count - _currentCount);
         _all.AddRange(previous.All);
     }
 
-    public void Add(LockName name) => _all.Insert(_current++, name);
+    public void Add(LockName name)
+    {
+        _all.Insert(_currentCount, name);
+        _currentCount++;
+    }
 
+    /// <summary>Adds the names that the template produces for the values, unless the rules allow skipping it because a value is missing.</summary>
     /// <exception cref="LockTemplateValueException">A value cannot be part of a name.</exception>
     public void Add(LockTemplate template, PlaceholderValue[] values)
     {
@@ -87,7 +95,11 @@ internal sealed class RequestNames(ValueRules rules)
 
         HasSkippedTemplate = true;
         if (!lacksOptionalValue)
-            (_missingValues ??= []).AddRange(missing);
+        {
+            _missingValues ??= [];
+            _missingValues.AddRange(missing);
+        }
+
         return true;
     }
 
@@ -99,7 +111,9 @@ internal sealed class RequestNames(ValueRules rules)
         {
             if (values[index].Elements is not { } elements)
                 continue;
-            if (_current + ((long)combinations.Count * elements.Length) > MaxNamesWithLists)
+
+            var nameCount = _currentCount + ((long)combinations.Count * elements.Length);
+            if (nameCount > MaxNamesWithLists)
                 throw new LockTemplateValueException(template.Placeholders[index], $"has too many elements: a request can lock at most {MaxNamesWithLists}");
 
             combinations = [.. combinations.SelectMany(combination => elements.Select(element => Replace(combination, index, element)))];
@@ -128,12 +142,18 @@ internal sealed class RequestNames(ValueRules rules)
     {
         var legacyName = TryFormat(template, Array.ConvertAll(values, static value => value.LegacyText));
         var isSameValue = legacyName is not null && !Array.Exists(values, static value => value.IsOtherValue);
-        var name = isSameValue ? TryFormat(template, texts) ?? legacyName! : rules.Format(template, texts);
+        LockName name;
+        if (isSameValue)
+            name = TryFormat(template, texts) ?? legacyName!;
+        else
+            name = rules.Format(template, texts);
+
         Add(name);
         if (legacyName is null || legacyName == name)
             return;
 
-        (_respelled ??= []).Add(name);
+        _respelled ??= [];
+        _respelled.Add(name);
         _all.Add(legacyName);
     }
 }
@@ -144,10 +164,10 @@ internal sealed class RequestNames(ValueRules rules)
 /// <param name="IsOtherValue">Whether the two strings might be different values. The legacy text then can't replace an invalid canonical text.</param>
 internal readonly record struct PlaceholderValue(string? Text, string? LegacyText, bool IsOtherValue = false)
 {
-    /// <summary>The canonical text of each element if the value is a list of two or more, otherwise null. <see cref="Text"/> is the first element.</summary>
+    /// <summary>Gets the canonical text of each element if the value is a list of two or more, or null. <see cref="Text"/> is the first element.</summary>
     public string?[]? Elements { get; init; }
 
-    /// <summary>The exception that prevented reading the value before model binding. Null once the value is known, or if it wasn't sent.</summary>
+    /// <summary>Gets the exception that prevented reading the value before model binding, or null if the value is known or wasn't sent.</summary>
     public Exception? ReadFailure { get; init; }
 
     public bool IsMissing => string.IsNullOrWhiteSpace(Text);

@@ -5,14 +5,15 @@ namespace RedisLocking.Core.Attributes.Policies;
 /// <param name="AcceptsAny">See <see cref="LockPolicies.AcceptAnyValue"/>.</param>
 internal readonly record struct ValueRules(WhenValueIsMissing WhenMissing, bool AcceptsAny = false)
 {
-    /// <summary>Whether a request without a valid lock name is left to the application's model binding and validation.</summary>
+    /// <summary>Gets a value indicating whether a request without a valid lock name is left to the application's model binding and validation.</summary>
     public bool NeverRejects => AcceptsAny && WhenMissing is WhenValueIsMissing.Proceed;
 
-    /// <summary>See <see cref="LockedAttribute.OptionalValues"/>.</summary>
+    /// <summary>Gets the placeholders that <see cref="LockedAttribute.OptionalValues"/> specifies, or null.</summary>
     public IReadOnlyList<string>? OptionalValues { get; init; }
 
     public bool IsOptional(LockPlaceholder placeholder) => OptionalValues?.Contains(GetName(placeholder), StringComparer.Ordinal) is true;
 
+    /// <summary>Verifies that each of <see cref="OptionalValues"/> refers to one of the placeholders.</summary>
     /// <exception cref="FormatException">An optional value matches none of the placeholders.</exception>
     public void ValidateOptionalValues(IEnumerable<LockPlaceholder> placeholders)
     {

@@ -27,10 +27,14 @@ internal static class ValueText
     /// Determines whether the type has a custom text format. The generated <c>ToString</c> of a record doesn't qualify, because it changes when a
     /// property is added.
     /// </summary>
-    public static bool HasCustomFormat([DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicMethods)] Type type) =>
-        type.IsAssignableTo(typeof(IFormattable))
-        || (type.GetMethod(nameof(ToString), Type.EmptyTypes) is { } method
-            && method.DeclaringType != typeof(object)
-            && method.DeclaringType != typeof(ValueType)
-            && method.GetCustomAttributes(typeof(CompilerGeneratedAttribute), inherit: false) is []);
+    public static bool HasCustomFormat([DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicMethods)] Type type)
+    {
+        if (type.IsAssignableTo(typeof(IFormattable)))
+            return true;
+        if (type.GetMethod(nameof(ToString), Type.EmptyTypes) is not { } method)
+            return false;
+
+        var isOverridden = method.DeclaringType != typeof(object) && method.DeclaringType != typeof(ValueType);
+        return isOverridden && method.GetCustomAttributes(typeof(CompilerGeneratedAttribute), inherit: false) is [];
+    }
 }

@@ -29,26 +29,29 @@ internal static class AttributeGuards
 
         services.AddSingleton(new RecommendedSetUp());
         Type.GetType("RedisLocking.AspNetCore.DependencyInjection.RecommendedEndpoints, RedisLocking.AspNetCore")
-            ?.GetMethod(nameof(Add))?.Invoke(null, [services]);
+            ?.GetMethod(nameof(Add))?.Invoke(obj: null, [services]);
         Type.GetType("Microsoft.Extensions.DependencyInjection.MediatRLockingExtensions, RedisLocking.MediatR")
-            ?.GetMethod("AddMediatRLocking")?.Invoke(null, [services]);
+            ?.GetMethod("AddMediatRLocking")?.Invoke(obj: null, [services]);
         UnreadAttributesCheck.AddForServices(services);
     }
 
-    // Every version of an adapter has the first type that's loaded here. Older versions don't have the second one.
     private static void GuardEndpoints(IServiceCollection services)
     {
-        if (Type.GetType("RedisLocking.ILockLeaseFeature, RedisLocking.AspNetCore") is null)
-            UnreadAttributesCheck.AddForEndpoints(services);
+        // Every version of the adapter has ILockLeaseFeature, but older versions don't have EndpointGuards.
+        var isAdapterInstalled = Type.GetType("RedisLocking.ILockLeaseFeature, RedisLocking.AspNetCore") is not null;
+        if (isAdapterInstalled)
+            Type.GetType("RedisLocking.AspNetCore.SetUp.EndpointGuards, RedisLocking.AspNetCore")?.GetMethod(nameof(Add))?.Invoke(obj: null, [services]);
         else
-            Type.GetType("RedisLocking.AspNetCore.SetUp.EndpointGuards, RedisLocking.AspNetCore")?.GetMethod(nameof(Add))?.Invoke(null, [services]);
+            UnreadAttributesCheck.AddForEndpoints(services);
     }
 
     private static void GuardRequests(IServiceCollection services)
     {
-        if (Type.GetType("RedisLocking.ILockedRequest, RedisLocking.MediatR") is null)
-            UnreadAttributesCheck.AddForRequests(services);
+        // Every version of the adapter has ILockedRequest, but older versions don't have RequestGuards.
+        var isAdapterInstalled = Type.GetType("RedisLocking.ILockedRequest, RedisLocking.MediatR") is not null;
+        if (isAdapterInstalled)
+            Type.GetType("RedisLocking.DependencyInjection.RequestGuards, RedisLocking.MediatR")?.GetMethod(nameof(Add))?.Invoke(obj: null, [services]);
         else
-            Type.GetType("RedisLocking.DependencyInjection.RequestGuards, RedisLocking.MediatR")?.GetMethod(nameof(Add))?.Invoke(null, [services]);
+            UnreadAttributesCheck.AddForRequests(services);
     }
 }

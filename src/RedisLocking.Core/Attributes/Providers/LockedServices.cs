@@ -8,6 +8,7 @@ namespace RedisLocking.Core.Attributes.Providers;
 /// <summary>Finds <c>[Locked]</c> on the classes and methods of registered services. It has no effect there, because their calls aren't intercepted.</summary>
 internal static class LockedServices
 {
+    /// <summary>Finds the service classes and methods that have the attribute, except those whose templates an endpoint also has.</summary>
     /// <param name="registrations">The services of the application.</param>
     /// <param name="endpointMetadata">The metadata of all endpoints, because a service method can be an endpoint handler.</param>
     public static IEnumerable<AttributeWithoutReader> Find(IServiceCollection registrations, IEnumerable<(object Endpoint, object Item)> endpointMetadata) =>
@@ -33,19 +34,26 @@ internal static class LockedServices
 
     // Controllers, pages, and MediatR requests and handlers are validated by their adapters.
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "An interface that is trimmed is never called.")]
-    private static bool IsValidatedByAdapter(Type? type) =>
-        type is not null
-        && (type.Namespace?.StartsWith("Microsoft.AspNetCore.Mvc", StringComparison.Ordinal) is true
+    private static bool IsValidatedByAdapter(Type? type)
+    {
+        if (type is null)
+            return false;
+
+        var isMvcType = type.Namespace?.StartsWith("Microsoft.AspNetCore.Mvc", StringComparison.Ordinal) is true;
+        return isMvcType
             || type.GetInterfaces().Any(static implemented => implemented.Namespace is "MediatR")
-            || IsValidatedByAdapter(type.BaseType));
+            || IsValidatedByAdapter(type.BaseType);
+    }
 }
 
 /// <summary>A service class, or one of its methods, that has <c>[Locked]</c>.</summary>
 internal sealed record LockedServiceMember(Type Service, MemberInfo Member, LockedAttribute Locked)
 {
     public string Problem =>
-        $"{(Member == Service ? Service.Name : $"{Service.Name}.{Member.Name}")} is [Locked], but the attribute has no effect on a service. "
+        $"{DisplayName} is [Locked], but the attribute has no effect on a service. "
         + $"Move it to the endpoint or the request, or acquire the lock with {nameof(ILockProvider)}.";
+
+    private string DisplayName => Member == Service ? Service.Name : $"{Service.Name}.{Member.Name}";
 
     public bool HasTemplatesOf(LockedAttribute? other) => other is not null && other.Templates.SequenceEqual(Locked.Templates, StringComparer.Ordinal);
 }

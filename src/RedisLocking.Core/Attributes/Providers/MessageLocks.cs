@@ -66,6 +66,10 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
                 "it is [Fenced], which needs the scoped services of its handler; call RunAsync(message, services, work) from a scoped behavior or filter");
         }
 
-        return typeLocks is null ? work(cancellationToken) : typeLocks.Begin(message, scope, cancellationToken).HandleAsync(work, onConflict: null);
+        if (typeLocks is null)
+            return work(cancellationToken);
+
+        var runningMessage = typeLocks.Begin(message, scope, cancellationToken);
+        return runningMessage.HandleAsync(work, onConflict: null);
     }
 }

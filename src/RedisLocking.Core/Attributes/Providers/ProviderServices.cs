@@ -17,11 +17,17 @@ internal static class ProviderServices
     public static bool IsProviderStore(ServiceDescriptor store) => ReferenceEquals(store.ImplementationFactory, ProviderStoreFactory);
 
     /// <summary>Gets the lock provider's idempotency store, even if the application uses another one. Returns null if the provider has none.</summary>
-    public static IAnswerStore? FindStore(IServiceProvider services) =>
-        services.GetService<Func<IServiceProvider, IAnswerStore>>() is not null && services.GetService<ILockProvider>() is { } locks
-            ? ProviderFeatures.Find<IAnswerStore>(locks)
-            : null;
+    public static IAnswerStore? FindStore(IServiceProvider services)
+    {
+        var hasStoreFactory = services.GetService<Func<IServiceProvider, IAnswerStore>>() is not null;
+        if (!hasStoreFactory)
+            return null;
 
+        var locks = services.GetService<ILockProvider>();
+        return locks is null ? null : ProviderFeatures.Find<IAnswerStore>(locks);
+    }
+
+    /// <summary>Adds the idempotency store, the lease accessor, and the services for locked messages and after-commit callbacks.</summary>
     /// <param name="services">The service collection.</param>
     /// <param name="storeFactory">
     /// Returns the provider's idempotency store. It's used only if the application doesn't register one, before or after this call.

@@ -16,14 +16,14 @@ internal sealed class UnreadAttributesCheck(
     IServiceProvider services, IEnumerable<AttributeWithoutReader> beforeStart, IEnumerable<AttributeWithoutReader> afterStart) : IHostedLifecycleService
 {
     public static void AddForEndpoints(IServiceCollection services) =>
-        services.AddSingleton<IHostedService>(static provider => new UnreadAttributesCheck(provider, [], FindOnEndpoints(provider)));
+        services.AddSingleton<IHostedService>(static provider => new UnreadAttributesCheck(provider, beforeStart: [], afterStart: FindOnEndpoints(provider)));
 
     public static void AddForRequests(IServiceCollection services) =>
-        services.AddSingleton<IHostedService>(provider => new UnreadAttributesCheck(provider, FindOnRequests(services, provider), []));
+        services.AddSingleton<IHostedService>(provider => new UnreadAttributesCheck(provider, beforeStart: FindOnRequests(services, provider), afterStart: []));
 
     public static void AddForServices(IServiceCollection services) =>
         services.AddSingleton<IHostedService>(
-            provider => new UnreadAttributesCheck(provider, [], LockedServices.Find(services, GetEndpointMetadata(provider))));
+            provider => new UnreadAttributesCheck(provider, beforeStart: [], afterStart: LockedServices.Find(services, GetEndpointMetadata(provider))));
 
     public Task StartingAsync(CancellationToken cancellationToken) => ThrowIfUnhandledAsync(beforeStart);
 
@@ -43,6 +43,7 @@ internal sealed class UnreadAttributesCheck(
         return Task.CompletedTask;
     }
 
+    // Uses reflection, because this package doesn't reference ASP.NET Core.
     private static IEnumerable<(object Endpoint, object Item)> GetEndpointMetadata(IServiceProvider services)
     {
         var endpoints = Type.GetType("Microsoft.AspNetCore.Routing.EndpointDataSource, Microsoft.AspNetCore.Routing")?.GetProperty("Endpoints");

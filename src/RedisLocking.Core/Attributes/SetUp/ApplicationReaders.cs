@@ -16,14 +16,21 @@ internal static class ApplicationReaders
             .Any(declaration => declaration.Places.HasFlag(place));
 
     /// <summary>Returns the name of an assembly that appears to read the attribute, or null if there's none.</summary>
-    public static string? Find(AttributePlaces place, string attribute) =>
-        GetApplicationAssemblies().FirstOrDefault(assembly => AssemblyUses.Get(assembly) is { } uses && Reads(uses, place, attribute))?.GetName().Name;
+    public static string? Find(AttributePlaces place, string attribute)
+    {
+        var reader = GetApplicationAssemblies().FirstOrDefault(assembly => AssemblyUses.Get(assembly) is { } uses && Reads(uses, place, attribute));
+        return reader?.GetName().Name;
+    }
 
-    // An application's MediatR behavior can also wrap a built-in locking behavior.
-    private static bool Reads(AssemblyUses uses, AttributePlaces place, string attribute) =>
-        uses.Reads($"{attribute}Attribute")
-        || ((place, attribute) is (AttributePlaces.MediatRRequests, AttributeWithoutReader.Locked)
-            && (uses.Reads("ILockedRequest") || uses.References("LockingBehavior`2") || uses.References("LockingStreamBehavior`2")));
+    private static bool Reads(AssemblyUses uses, AttributePlaces place, string attribute)
+    {
+        if (uses.Reads($"{attribute}Attribute"))
+            return true;
+
+        // An application's MediatR behavior can also wrap a built-in locking behavior.
+        var isLockedRequest = place == AttributePlaces.MediatRRequests && attribute == AttributeWithoutReader.Locked;
+        return isLockedRequest && (uses.Reads("ILockedRequest") || uses.References("LockingBehavior`2") || uses.References("LockingStreamBehavior`2"));
+    }
 
     private static IEnumerable<Assembly> GetApplicationAssemblies() =>
         AppDomain.CurrentDomain.GetAssemblies().Where(static assembly =>

@@ -22,15 +22,18 @@ internal sealed class AssemblyUses
         Openers = FindOpeners(metadata);
     }
 
-    /// <summary>The methods and classes of drivers with which it can open a connection to a database.</summary>
+    /// <summary>Gets the driver methods and classes that the assembly references and that can open a database connection.</summary>
     public IReadOnlyList<string> Openers { get; }
 
     /// <summary>Gets the cached result for an assembly. Returns null under Native AOT, which doesn't retain this metadata.</summary>
-    public static unsafe AssemblyUses? Get(Assembly assembly) =>
-        RuntimeFeature.IsDynamicCodeSupported
-            ? Cache.GetValue(
-                assembly, static assembly => assembly.TryGetRawMetadata(out var bytes, out var length) ? new(new MetadataReader(bytes, length)) : null)
-            : null;
+    public static unsafe AssemblyUses? Get(Assembly assembly)
+    {
+        if (!RuntimeFeature.IsDynamicCodeSupported)
+            return null;
+
+        return Cache.GetValue(
+            assembly, static assembly => assembly.TryGetRawMetadata(out var bytes, out var length) ? new(new MetadataReader(bytes, length)) : null);
+    }
 
     public bool References(string type) => _referenced.ContainsValue(type);
 
@@ -46,7 +49,7 @@ internal sealed class AssemblyUses
         return [.. readTypes.Where(_referenced.ContainsKey).Select(type => _referenced[type])];
     }
 
-    // A data source is also named to configure EF Core, so only its methods count.
+    // An application also references a data source type just to configure EF Core, so only calls to its methods are included.
     private static string[] FindOpeners(MetadataReader metadata)
     {
         var methods =
@@ -74,9 +77,15 @@ internal sealed class AssemblyUses
     {
         for (var row = 1; row <= metadata.GetTableRowCount(TableIndex.MethodSpec); row++)
         {
-            var signature = metadata.GetBlobReader(metadata.GetMethodSpecification(MetadataTokens.MethodSpecificationHandle(row)).Signature);
+            var specification = metadata.GetMethodSpecification(MetadataTokens.MethodSpecificationHandle(row));
+            var signature = metadata.GetBlobReader(specification.Signature);
             signature.ReadSignatureHeader();
-            if (signature.ReadCompressedInteger() == 1 && signature.ReadSignatureTypeCode() == SignatureTypeCode.TypeHandle)
+            var argumentCount = signature.ReadCompressedInteger();
+            if (argumentCount != 1)
+                continue;
+
+            var typeCode = signature.ReadSignatureTypeCode();
+            if (typeCode == SignatureTypeCode.TypeHandle)
                 yield return signature.ReadTypeHandle();
         }
     }

@@ -27,10 +27,15 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
     /// <summary>Gets the name of the attribute to report for a type that requires a lock.</summary>
     public static string GetAttributeName(Type type) => type.IsFenced() ? Fenced : Locked;
 
+    /// <summary>Throws unless the application reads each of the attributes.</summary>
     /// <exception cref="InvalidOperationException">At least one attribute has no effect. The message lists all of them.</exception>
     public static void ThrowIfUnhandled(IServiceProvider services, params IEnumerable<AttributeWithoutReader> attributes)
     {
-        var errors = attributes.Distinct().Select(attribute => attribute.FindError(services)).OfType<string>().ToList();
+        var errors = attributes
+            .Distinct()
+            .Select(attribute => attribute.FindError(services))
+            .OfType<string>()
+            .ToList();
         if (errors.Count > 0)
             throw new InvalidOperationException(string.Join(Environment.NewLine, errors));
     }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Core.Attributes.SetUp;
 
+/// <summary>Reports a missing lock provider with an error that explains how to register one.</summary>
 internal static class MissingProvider
 {
     /// <summary>Gets the registered lock provider.</summary>

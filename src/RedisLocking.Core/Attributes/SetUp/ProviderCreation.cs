@@ -25,7 +25,11 @@ internal sealed class ProviderCreation(object? key, bool callsApplication)
     }
 
     /// <summary>Records that the factory has returned a client.</summary>
-    public static void OnConnected(IServiceProvider services, object? key) => Find(services, key)?._mayBlock = false;
+    public static void OnConnected(IServiceProvider services, object? key)
+    {
+        var creation = Find(services, key);
+        creation?._mayBlock = false;
+    }
 
     private static ProviderCreation? Find(IServiceProvider services, object? key) =>
         services.GetServices<ProviderCreation>().LastOrDefault(creation => Equals(creation._key, key));

@@ -16,11 +16,13 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
         if (isApplicationManaged)
         {
             throw new InvalidOperationException(
-                $"{nameof(IAfterCommit)} cannot wait for a transaction that the application has begun. "
+                $"{nameof(IAfterCommit)} cannot wait for an application-managed transaction. "
                 + "Run the work after that commit, or let [Fenced] begin the transaction.");
         }
 
-        return transaction is null ? work() : transaction.AfterCommitCallbacks.AddAsync(() => RunOrLogAsync(work));
+        if (transaction is null)
+            return work();
+        return transaction.AfterCommitCallbacks.AddAsync(() => RunOrLogAsync(work));
     }
 
     // Transaction.Current throws in a scope that is completed but not yet disposed. Such a scope hasn't committed yet.

@@ -4,7 +4,14 @@ namespace RedisLocking.Core.Attributes.Transactions;
 internal sealed class AfterCommitCallbacks
 {
     private readonly List<Func<Task>> _waiting = [];
-    private bool? _hasCommitted;
+    private TransactionState _state = TransactionState.Open;
+
+    private enum TransactionState
+    {
+        Open,
+        Committed,
+        RolledBack,
+    }
 
     /// <summary>
     /// Adds a callback. If a task that the handler hasn't awaited adds one after the transaction completes, it runs immediately after a commit, and is
@@ -14,9 +21,9 @@ internal sealed class AfterCommitCallbacks
     {
         lock (_waiting)
         {
-            if (_hasCommitted is null)
+            if (_state == TransactionState.Open)
                 _waiting.Add(work);
-            if (_hasCommitted is not true)
+            if (_state != TransactionState.Committed)
                 return Task.CompletedTask;
         }
 
@@ -27,8 +34,11 @@ internal sealed class AfterCommitCallbacks
     public async Task EndAsync(bool hasCommitted)
     {
         lock (_waiting)
-            _hasCommitted = hasCommitted;
-        foreach (var work in hasCommitted ? _waiting : [])
+            _state = hasCommitted ? TransactionState.Committed : TransactionState.RolledBack;
+
+        if (!hasCommitted)
+            return;
+        foreach (var work in _waiting)
             await work().ConfigureAwait(false);
     }
 }

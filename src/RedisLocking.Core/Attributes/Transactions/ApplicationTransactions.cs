@@ -41,26 +41,30 @@ internal abstract class ApplicationTransactions(TimeProvider time)
 
     public TimeProvider Time => time;
 
-    /// <summary>Whether a context of the scope has an open transaction.</summary>
+    /// <summary>Gets a value indicating whether a database context of the scope has an open transaction.</summary>
     public abstract bool IsAnyOpen { get; }
 
     public static ApplicationTransactions? From(IServiceProvider? scope) => (ApplicationTransactions?)Find(scope, typeof(ApplicationTransactions));
 
     /// <summary>
-    /// Call this in the async flow of a request that has acquired a lease, before its handler runs. It throws if the lease is rejected in an open
-    /// transaction.
+    /// Notifies the scope that a request has acquired a lease. Must be called in the request's async flow, before its handler runs. Throws if the
+    /// lease is rejected in an open transaction.
     /// </summary>
     public abstract void OnRequestStarted(RunningRequest request);
 
-    /// <summary>Call this after <see cref="OnRequestStarted"/> and before the handler, for work that accesses the database.</summary>
+    /// <summary>Performs the work that accesses the database, after <see cref="OnRequestStarted"/> and before the handler runs.</summary>
     public abstract Task BeforeHandlerAsync(CancellationToken cancellationToken);
 
     /// <summary>Tracks a collection to which a request has transferred its lease, so that later requests for the same lock can borrow it.</summary>
     public void Track(DeferredLeaseSet kept) =>
         ImmutableInterlocked.Update(ref _tracked, static (tracked, added) => tracked.RemoveAll(other => other == added || other.HasEnded).Add(added), kept);
 
-    /// <summary>Releases the leases that are waiting for a save. Call this when no code will save anymore, even though the scope isn't disposed yet.</summary>
-    public Task ReleaseUnsavedAsync() => Task.WhenAll(GetTracked().Where(kept => kept.IsForSave).Select(kept => kept.ReleaseAsync()));
+    /// <summary>Releases the leases that are waiting for a save. Used when no more saves can follow, even though the scope isn't disposed yet.</summary>
+    public Task ReleaseUnsavedAsync()
+    {
+        var waitingForSave = GetTracked().Where(kept => kept.IsForSave);
+        return Task.WhenAll(waitingForSave.Select(kept => kept.ReleaseAsync()));
+    }
 
     /// <summary>Creates a collection for leases that wait for a save. The wait is limited, because a scope can last for hours without saving.</summary>
     public DeferredLeaseSet DeferUntilSave(TimeSpan limit)

@@ -10,7 +10,7 @@ namespace RedisLocking.Core.Attributes.Transactions;
 internal static class DatabaseErrors
 {
     /// <summary>
-    /// Returns whether the database didn't respond or returned an error. Drivers don't wrap all network errors in a <see cref="DbException"/>.
+    /// Determines whether the database didn't respond or returned an error. Drivers don't wrap all network errors in a <see cref="DbException"/>.
     /// </summary>
     public static bool IsOutage(Exception failure) => failure is DbException or SocketException or IOException or TimeoutException;
 }

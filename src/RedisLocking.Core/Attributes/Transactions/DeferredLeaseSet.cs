@@ -18,12 +18,13 @@ internal sealed class DeferredLeaseSet
 
     public bool HasEnded => _hasEnded;
 
-    /// <summary>Gets whether the leases are waiting for a save rather than for a transaction.</summary>
+    /// <summary>Gets a value indicating whether the leases are waiting for a save rather than for a transaction.</summary>
     public bool IsForSave => _limit is not null;
 
+    /// <summary>Gets a value indicating whether a request is using one of the leases.</summary>
     public bool IsLent => Any(static kept => !kept.IsFree);
 
-    /// <summary>Gets whether the collection has a lease that no request is using.</summary>
+    /// <summary>Gets a value indicating whether the collection has a lease that no request is using.</summary>
     public bool HasFreeLease => Any(static kept => kept.IsFree);
 
     /// <summary>
@@ -32,21 +33,26 @@ internal sealed class DeferredLeaseSet
     /// </summary>
     public DeferredLeaseSet? Heir { get; set; }
 
+    /// <summary>Creates a collection for leases that wait for a save. It releases them automatically when <paramref name="limit"/> elapses.</summary>
     public static DeferredLeaseSet ForSave(TimeProvider time, TimeSpan limit)
     {
-        var kept = new DeferredLeaseSet();
+        var leases = new DeferredLeaseSet();
         using (ExecutionContext.SuppressFlow())
-            kept._limit = time.CreateTimer(static kept => _ = ((DeferredLeaseSet)kept!).ReleaseAsync(), kept, limit, Timeout.InfiniteTimeSpan);
-        return kept;
+            leases._limit = time.CreateTimer(static state => _ = ((DeferredLeaseSet)state!).ReleaseAsync(), leases, limit, Timeout.InfiniteTimeSpan);
+        return leases;
     }
 
     /// <summary>Takes ownership of the locks that a request has acquired. Returns the lease that the request releases instead of its original one.</summary>
-    public ILockLease TakeOver(ILockLease lease, LockPolicy policy) => lease switch
+    public ILockLease TakeOver(ILockLease lease, LockPolicy policy)
     {
-        SharedLease => lease,
-        { Parts.Count: > 0 } => new JointLease([.. lease.Parts.Select(part => TakeOver(part, policy))]),
-        _ => Keep(lease, policy),
-    };
+        if (lease is SharedLease)
+            return lease;
+        if (lease.Parts is not { Count: > 0 })
+            return Keep(lease, policy);
+
+        ILockLease[] parts = [.. lease.Parts.Select(part => TakeOver(part, policy))];
+        return new JointLease(parts);
+    }
 
     /// <summary>Takes ownership of the lease of a single lock, and lends it to the request that acquired it.</summary>
     public ILockLease Keep(ILockLease single, LockPolicy policy)
@@ -71,7 +77,8 @@ internal sealed class DeferredLeaseSet
         lock (_gate)
         {
             var free = _entries.FindAll(kept => kept.IsFree && kept.Lease.Name == name && kept.Access.Permits == wanted.Permits);
-            if (free.Find(kept => !HasMinHold(kept.Access) && !HasMinHold(wanted) && LockAccess.From(kept.Lease).Excludes(wanted)) is { } reusable)
+            var reusable = free.Find(kept => !HasMinHold(kept.Access) && !HasMinHold(wanted) && LockAccess.From(kept.Lease).Excludes(wanted));
+            if (reusable is not null)
                 return reusable.Lend();
 
             conflicting = free.FindAll(kept => (kept.Access.Mode == LockMode.Exclusive) == (wanted.Mode == LockMode.Exclusive));
@@ -89,7 +96,10 @@ internal sealed class DeferredLeaseSet
     public void LendToFlow()
     {
         lock (_gate)
-            _entries.ForEach(static kept => FlowLeases.AddToFlow(kept.Lease));
+        {
+            foreach (var entry in _entries)
+                FlowLeases.AddToFlow(entry.Lease);
+        }
     }
 
     /// <summary>
@@ -107,7 +117,10 @@ internal sealed class DeferredLeaseSet
         }
 
         _limit?.Dispose();
-        return Heir?.Inherit(all) is true ? Task.CompletedTask : Task.WhenAll(all.Select(static kept => kept.RemoveUserAsync().AsTask()));
+        var isInherited = Heir?.Inherit(all) is true;
+        if (isInherited)
+            return Task.CompletedTask;
+        return Task.WhenAll(all.Select(static kept => kept.RemoveUserAsync().AsTask()));
     }
 
     private bool Any(Predicate<DeferredLease> matches)
@@ -126,6 +139,7 @@ internal sealed class DeferredLeaseSet
         }
     }
 
+    /// <summary>Represents a reference-counted lease, which is released when neither the transaction nor a request uses it.</summary>
     private sealed class DeferredLease(ILockLease lease, LockAccess access)
     {
         private int _users = 1; // The transaction, and at most one request.
@@ -142,6 +156,10 @@ internal sealed class DeferredLeaseSet
             return new SharedLease(lease, RemoveUserAsync);
         }
 
-        public ValueTask RemoveUserAsync() => Interlocked.Decrement(ref _users) == 0 ? lease.DisposeAsync() : ValueTask.CompletedTask;
+        public ValueTask RemoveUserAsync()
+        {
+            var remainingUsers = Interlocked.Decrement(ref _users);
+            return remainingUsers == 0 ? lease.DisposeAsync() : ValueTask.CompletedTask;
+        }
     }
 }

@@ -10,6 +10,6 @@ internal static class FencingRules
     public const string ManyHolders =
         "it is [Fenced], but readers and the holders of a semaphore would reject each other's fencing tokens; use a mutex or a write lock";
 
-    /// <summary>Returns whether the lock has one holder at a time. Only then does a newer token mean that the previous holder has lost the lock.</summary>
+    /// <summary>Determines whether the lock has one holder at a time. Only then does a newer token mean that the previous holder has lost the lock.</summary>
     public static bool CanGuard(this LockPolicy policy) => policy.Permits <= 1 && policy.Mode != LockMode.Read;
 }

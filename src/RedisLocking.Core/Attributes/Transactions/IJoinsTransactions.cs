@@ -3,6 +3,6 @@ namespace RedisLocking.Core.Attributes.Transactions;
 /// <summary>Represents an <see cref="IFencedTransaction"/> that can be part of an application-managed transaction.</summary>
 internal interface IJoinsTransactions
 {
-    /// <summary>Gets whether the transaction has joined one that the application commits later.</summary>
+    /// <summary>Gets a value indicating whether the transaction has joined one that the application commits later.</summary>
     bool IsJoined { get; }
 }

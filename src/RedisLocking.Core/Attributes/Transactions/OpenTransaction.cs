@@ -55,7 +55,7 @@ internal sealed class OpenTransaction
 
     /// <summary>Makes the commit fail if the lease is lost before it.</summary>
     /// <param name="lease">The lease.</param>
-    /// <param name="guards">Whether the database also checks the lease's fencing token.</param>
+    /// <param name="guards"><see langword="true"/> if the database must also check the lease's fencing token.</param>
     /// <param name="cancellationToken">A token that cancels the wait for a previous transaction of the same lock.</param>
     public async Task DependOnAsync(ILockLease lease, bool guards, CancellationToken cancellationToken)
     {
@@ -82,7 +82,8 @@ internal sealed class OpenTransaction
     {
         try
         {
-            await ((_database as IUnknownOutcomeMarker)?.MarkAsync(outcomeUnknown, cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+            if (_database is IUnknownOutcomeMarker marker)
+                await marker.MarkAsync(outcomeUnknown, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (DatabaseErrors.IsOutage(failure) && _leases is [var lease, ..])
         {
@@ -129,10 +130,12 @@ internal sealed class OpenTransaction
             await _database.CommitAsync().ConfigureAwait(false);
             HasCommitted = true;
         }
-        catch (Exception failure) when (DatabaseErrors.IsOutage(failure) && (!_isCommitSent || CanRetry(failure, response)) && _leases is [var lease, ..])
+        catch (Exception failure) when (IsRetryableOutage(failure) && _leases is [var lease, ..])
         {
             throw CreateUnavailableException(lease, failure);
         }
+
+        bool IsRetryableOutage(Exception failure) => DatabaseErrors.IsOutage(failure) && (!_isCommitSent || CanRetry(failure, response));
 
         void ThrowIfStopped()
         {
@@ -149,9 +152,12 @@ internal sealed class OpenTransaction
 
     // A commit without a reply might have succeeded, so a retry is safe only if it would find the stored response. SQLSTATE class 40 indicates a rollback,
     // except for 40002 (constraint violation) and 40003 (completion unknown).
-    private static bool CanRetry(Exception failure, AnswerToKeep? response) =>
-        failure is DbException { SqlState: ['4', '0', ..] and not ("40002" or "40003") }
-        || (response is not null && failure is not DbException { IsTransient: false });
+    private static bool CanRetry(Exception failure, AnswerToKeep? response)
+    {
+        var isRolledBack = failure is DbException { SqlState: ['4', '0', ..] and not ("40002" or "40003") };
+        var isPermanent = failure is DbException { IsTransient: false };
+        return isRolledBack || (response is not null && !isPermanent);
+    }
 
     private ILockLease? FindLost() => _leases.Find(static lease => lease.Lost.IsCancellationRequested);
 

@@ -38,10 +38,13 @@ internal partial class RunningRequest
         if (enclosing != this)
             _enclosing = enclosing;
         Current.Value = this;
-        var isFirstEntry = !Interlocked.Exchange(ref _hasStarted, true);
-        if (isFirstEntry && Lease is not null)
+        var wasStarted = Interlocked.Exchange(ref _hasStarted, true);
+        if (!wasStarted && Lease is not null)
             Transactions?.OnRequestStarted(this);
-        return Policy is null ? null : Accessor.Follow(() => (HandlerLease, Parts));
+
+        if (Policy is null)
+            return null;
+        return Accessor.Follow(() => (HandlerLease, Parts));
     }
 
     // A task that outlives its request belongs to the nearest enclosing request that is still running, or to none.

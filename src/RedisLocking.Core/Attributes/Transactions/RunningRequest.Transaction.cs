@@ -14,10 +14,10 @@ internal partial class RunningRequest
     /// <summary>Gets the innermost fenced transaction of the current async flow, or null.</summary>
     public static OpenTransaction? CurrentTransaction => Find(static request => request.Transaction is not null)?.Transaction;
 
-    /// <summary>Whether the request has a fenced transaction, whose guard makes the next holder wait for the commit.</summary>
+    /// <summary>Gets a value indicating whether the request has a fenced transaction, whose guard makes the next holder wait for the commit.</summary>
     public bool IsFenced { get; init; }
 
-    /// <summary>The fenced transaction that the request runs in. Null if there is none.</summary>
+    /// <summary>Gets the fenced transaction that the request runs in, or null if there is none.</summary>
     public OpenTransaction? Transaction { get; private set; }
 
     /// <summary>Gets or sets the database package's state for the transaction that it started for this request, or null after it completes.</summary>
@@ -48,7 +48,7 @@ internal partial class RunningRequest
         bool IsInScope(RunningRequest request) => request.Transaction is { } open && (scope is null || ScopeIdentity.AreSame(scope, open.Scope));
     }
 
-    /// <summary>Lets the next nested request run. Call this on the result of <see cref="TakeTurnAsync"/>.</summary>
+    /// <summary>Lets the next nested request run. Must be called on the request that <see cref="TakeTurnAsync"/> returned.</summary>
     public void EndTurn() => _turn!.Release();
 
     /// <summary>Makes the request part of a transaction. Call this before the handler runs.</summary>

@@ -25,7 +25,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <summary>Gets the lease without its <see cref="RequestNames.ForHandler">legacy names</see>.</summary>
     public ILockLease? HandlerLease { get; private set; }
 
-    /// <summary>Gets whether an endpoint can still acquire a lock after model binding.</summary>
+    /// <summary>Gets a value indicating whether an endpoint can still acquire a lock after model binding.</summary>
     public bool MayGetLease { get; protected set; }
 
     public RequestNames? Names { get; protected set; }
@@ -130,7 +130,14 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// </summary>
     public void DeferReleaseTo(DeferredLeaseSet kept)
     {
-        var (first, next) = _deferredTo is { HasEnded: false, IsForSave: false } earlier ? (earlier, kept) : (kept, _deferredTo);
+        var first = kept;
+        var next = _deferredTo;
+        if (_deferredTo is { HasEnded: false, IsForSave: false } openTransaction)
+        {
+            first = openTransaction;
+            next = kept;
+        }
+
         if (next is { HasEnded: false, IsForSave: true } && next != first)
             first.Heir = next;
         _deferredTo = first;
@@ -150,7 +157,11 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <param name="detail">The subject of the warning, such as the name of a context.</param>
     public void WarnOnce(Action<ILogger, string, string> warning, string detail)
     {
-        if (logger is not null && Warned.GetOrCreateValue(logger).TryAdd((name, warning), true))
+        if (logger is null)
+            return;
+
+        var isFirstWarning = Warned.GetOrCreateValue(logger).TryAdd((name, warning), true);
+        if (isFirstWarning)
             warning(logger, name, detail);
     }
 
@@ -160,9 +171,15 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     protected void AddLease(RequestNames names, ILockLease? added)
     {
         Names = names;
-        Lease = Lease is null || added is null ? Lease ?? added : new JointLease([Lease, added]);
+        if (added is not null)
+            Lease = Lease is null ? added : new JointLease([Lease, added]);
+
         if (Lease is { } all)
-            (HandlerLease, Parts) = (names.ForHandler(all), all.Parts is { Count: > 1 } ? all.Flatten() : all.Parts);
+        {
+            HandlerLease = names.ForHandler(all);
+            Parts = all.Parts is { Count: > 1 } ? all.Flatten() : all.Parts;
+        }
+
         if (added is not null && _hasStarted)
             Transactions?.OnRequestStarted(this);
     }
@@ -182,19 +199,25 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     private ILockLease? End(ILockLease? lease)
     {
         _hasEnded = Transaction is null;
-        foreach (var action in Interlocked.Exchange(ref _completionCallbacks, []))
+        var callbacks = Interlocked.Exchange(ref _completionCallbacks, []);
+        foreach (var action in callbacks)
             action();
 
         if (lease is null || IsFenced || lease.IsShared())
             return lease;
 
-        // A read lock or a semaphore permit doesn't fence writes, so its release isn't deferred.
-        if (Transactions is not null && !Policy!.CanGuard())
-            return lease;
-        if (Transactions is not null && (_deferredTo is { HasEnded: false } ? _deferredTo : Transactions.DeferredLeases) is { } kept)
+        if (Transactions is not null)
         {
-            Transactions.Track(kept);
-            return kept.TakeOver(lease, Policy!);
+            // A read lock or a semaphore permit doesn't fence writes, so its release isn't deferred.
+            if (!Policy!.CanGuard())
+                return lease;
+
+            var deferredLeases = _deferredTo is { HasEnded: false } ? _deferredTo : Transactions.DeferredLeases;
+            if (deferredLeases is not null)
+            {
+                Transactions.Track(deferredLeases);
+                return deferredLeases.TakeOver(lease, Policy!);
+            }
         }
 
         if (AmbientAtStart is not null && AmbientAtStart == ApplicationTransactions.Ambient)

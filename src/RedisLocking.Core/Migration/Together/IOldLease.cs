@@ -6,7 +6,7 @@ internal interface IOldLease
     /// <summary>Gets a cancellation token that is canceled when the lock is lost or is about to expire.</summary>
     CancellationToken Lost { get; }
 
-    /// <summary>Gets whether the lock is currently believed to be held. Doesn't call the old library.</summary>
+    /// <summary>Gets a value indicating whether the lock is currently believed to be held. Doesn't call the old library.</summary>
     bool IsHeld { get; }
 
     /// <summary>Releases the lock. Exceptions from the old library are propagated.</summary>

@@ -21,7 +21,7 @@ internal abstract class PolledLease : IOldLease
     private TimeSpan _deadline;
     private bool _hasEnded;
 
-    /// <summary>Initializes the hold. Call <see cref="Start"/> to start polling.</summary>
+    /// <summary>Initializes the lease. Polling doesn't start until <see cref="Start"/> is called.</summary>
     /// <param name="time">The clock.</param>
     /// <param name="expiry">The time for which the lock remains valid after an extension.</param>
     /// <param name="interval">The polling interval. It's also the safety margin: the lock is considered lost this long before it can expire.</param>
@@ -31,10 +31,10 @@ internal abstract class PolledLease : IOldLease
         _time = time;
         _validity = expiry - interval;
         _interval = interval;
-        _deadlineTimer = ThreadTimer.Create(time, _ => OnDeadline(), null);
+        _deadlineTimer = ThreadTimer.Create(time, _ => OnDeadline(), state: null);
         _pollTimer = pollMayBlock
-            ? time.CreateTimer(_ => OnPoll(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan)
-            : ThreadTimer.Create(time, _ => OnPoll(), null);
+            ? time.CreateTimer(_ => OnPoll(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan)
+            : ThreadTimer.Create(time, _ => OnPoll(), state: null);
     }
 
     public CancellationToken Lost => _lost.Token;
@@ -48,9 +48,9 @@ internal abstract class PolledLease : IOldLease
         }
     }
 
-    private TimeSpan Now => _time.GetElapsedTime(0);
+    private TimeSpan Now => _time.GetElapsedTime(startingTimestamp: 0);
 
-    /// <summary>Starts polling, and returns this hold.</summary>
+    /// <summary>Starts polling, and returns this lease.</summary>
     /// <param name="requested">The timestamp at which the lock was requested from the old library.</param>
     public IOldLease Start(long requested)
     {

@@ -22,9 +22,11 @@ internal sealed class TogetherLock(IDistributedLock inner, IOldLock old, bool is
         var budget = new WaitBudget(provider.Time, wait);
         while (true)
         {
-            var lease = onConflict == OnConflict.Throw
-                ? await inner.AcquireAsync(budget.Remaining, cancellationToken).ConfigureAwait(false)
-                : await inner.TryAcquireAsync(budget.Remaining, cancellationToken).ConfigureAwait(false);
+            ILockLease? lease;
+            if (onConflict == OnConflict.Throw)
+                lease = await inner.AcquireAsync(budget.Remaining, cancellationToken).ConfigureAwait(false);
+            else
+                lease = await inner.TryAcquireAsync(budget.Remaining, cancellationToken).ConfigureAwait(false);
             if (lease is null)
                 return null;
 

@@ -38,18 +38,20 @@ internal static class TogetherRegistration
         return services;
     }
 
-    /// <summary>Returns whether <see cref="Replace"/> was called for the services.</summary>
+    /// <summary>Determines whether <see cref="Replace"/> was called for the services.</summary>
     public static bool IsRegistered(IServiceCollection services) => services.Any(service => service.ServiceKey is InnerServiceKey);
 
     /// <summary>Changes the factory of a service that depends on the replaced provider, so that it continues to receive that provider.</summary>
     private static void BindToInnerProvider<T>(IServiceCollection services, object? key, object innerKey)
         where T : class
     {
-        if (FindLast<T>(services, descriptor => Equals(descriptor.ServiceKey, key) && FindFactory(descriptor) is not null) is not { } service)
+        var service = FindLast<T>(services, descriptor => Equals(descriptor.ServiceKey, key) && FindFactory(descriptor) is not null);
+        if (service is null)
             return;
 
         // Replace the descriptor in place, so that a later registration by the application still takes precedence.
-        services[services.IndexOf(service)] = Singleton(key, provider => (T)FindFactory(service)!(new InnerServiceProvider(provider, key, innerKey)));
+        var factory = FindFactory(service)!;
+        services[services.IndexOf(service)] = Singleton(key, provider => (T)factory(new InnerServiceProvider(provider, key, innerKey)));
     }
 
     private static ServiceDescriptor? FindLast<T>(IServiceCollection services, Func<ServiceDescriptor, bool> condition) =>
@@ -85,7 +87,7 @@ internal static class TogetherRegistration
     private sealed class InnerServiceProvider(IServiceProvider services, object? key, object innerKey) : IKeyedServiceProvider
     {
         public object? GetService(Type serviceType) =>
-            key is null && serviceType == typeof(ILockProvider) ? GetRequiredKeyedService(serviceType, null) : services.GetService(serviceType);
+            key is null && serviceType == typeof(ILockProvider) ? GetRequiredKeyedService(serviceType, serviceKey: null) : services.GetService(serviceType);
 
         public object? GetKeyedService(Type serviceType, object? serviceKey) => GetRequiredKeyedService(serviceType, serviceKey);
 
