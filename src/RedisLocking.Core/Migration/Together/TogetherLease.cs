@@ -79,9 +79,10 @@ internal sealed class TogetherLease : LockLease
             var message = $"The old library failed to release lock '{Name}', so it remains held there until it expires: {failure.Message}";
             result.SetException(new LockUnavailableException(Name, message, failure));
         }
-        catch (LockUnavailableException unavailable)
+        catch (Exception exception)
         {
-            result.SetException(unavailable);
+            // The inner provider can be the application's wrapper, which might throw any exception. The caller must not wait forever.
+            result.SetException(exception);
         }
     }
 

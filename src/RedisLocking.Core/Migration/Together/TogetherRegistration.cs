@@ -89,12 +89,15 @@ internal static class TogetherRegistration
         public object? GetService(Type serviceType) =>
             key is null && serviceType == typeof(ILockProvider) ? GetRequiredKeyedService(serviceType, serviceKey: null) : services.GetService(serviceType);
 
-        public object? GetKeyedService(Type serviceType, object? serviceKey) => GetRequiredKeyedService(serviceType, serviceKey);
+        public object? GetKeyedService(Type serviceType, object? serviceKey) => services.GetKeyedService(serviceType, MapKey(serviceType, serviceKey));
 
-        public object GetRequiredKeyedService(Type serviceType, object? serviceKey)
+        public object GetRequiredKeyedService(Type serviceType, object? serviceKey) =>
+            services.GetRequiredKeyedService(serviceType, MapKey(serviceType, serviceKey));
+
+        private object? MapKey(Type serviceType, object? serviceKey)
         {
             var isReplacedProvider = serviceType == typeof(ILockProvider) && Equals(serviceKey, key);
-            return services.GetRequiredKeyedService(serviceType, isReplacedProvider ? innerKey : serviceKey);
+            return isReplacedProvider ? innerKey : serviceKey;
         }
     }
 }
