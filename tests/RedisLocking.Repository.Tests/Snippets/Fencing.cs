@@ -6,15 +6,15 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The documents' words on fencing tokens.</summary>
+/// <summary>Contains the snippets for docs/fencing/fencing-tokens.md.</summary>
 internal static class Fencing
 {
     public static async Task CreateAsync(DbDataSource database, CancellationToken ct)
     {
         #region fencing-table
-        var fence = new SqlFence("lock_fence", SqlFenceDialect.MySql);   // new SqlFence() is lock_fence on PostgreSQL
+        var fence = new SqlFence("lock_fence", SqlFenceDialect.MySql);   // The defaults are lock_fence and PostgreSQL.
         await using var connection = await database.OpenConnectionAsync(ct);
-        await fence.EnsureTableAsync(connection, ct);   // at every start, on every server
+        await fence.EnsureTableAsync(connection, ct);   // Every instance can call this at startup.
         #endregion
     }
 
@@ -32,9 +32,9 @@ internal static class Fencing
     {
         #region fencing-redis
         var transaction = database.CreateTransaction();
-        await lease.GuardAsync(transaction);   // LockLostException when it is gone already
+        await lease.GuardAsync(transaction);   // Throws LockLostException if the lease is already lost.
         _ = transaction.StringSetAsync("stock:{order:42}", left);
-        bool done = await transaction.ExecuteAsync();   // false: nothing was written
+        bool done = await transaction.ExecuteAsync();   // If false, nothing was written.
         #endregion
         return done;
     }

@@ -36,10 +36,10 @@ internal static class Forms
         return message;
     }
 
-    public static async Task WelcomeAsync(IAfterCommit afterCommit, IMails mails, string address)
+    public static async Task WelcomeAsync(IAfterCommit afterCommit, IEmails emails, string address)
     {
         #region after-commit
-        await afterCommit.RunAsync(() => mails.SendWelcomeAsync(address));
+        await afterCommit.RunAsync(() => emails.SendWelcomeAsync(address));
         #endregion
     }
 
@@ -52,7 +52,7 @@ internal static class Forms
 
     private static Task<string> RedeemAsync(Guid voucherId, ILockLease lease) => Task.FromResult($"{voucherId} under {lease.Name}");
 
-    public interface IMails
+    public interface IEmails
     {
         Task SendWelcomeAsync(string address);
     }

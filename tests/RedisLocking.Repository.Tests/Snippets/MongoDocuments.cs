@@ -8,7 +8,7 @@ using MongoDB.Driver;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The code of docs/mongodb.md.</summary>
+/// <summary>Contains the snippets for docs/fencing/mongodb.md.</summary>
 internal static class MongoDocuments
 {
     public static void Register(IHostApplicationBuilder builder, IMongoClient client)
@@ -23,7 +23,7 @@ internal static class MongoDocuments
     {
         #region mongodb-transaction
         app.MapPost("/users", [Idempotent, Locked("register:{body:email}")] async (
-            User user, ILockLease lease, HttpContext context, MongoFence fence, MongoAnswerStore answers) =>
+            User user, ILockLease lease, HttpContext context, MongoFence fence, MongoAnswerStore responseStore) =>
         {
             using var session = await client.StartSessionAsync();
             return await session.WithTransactionAsync(async (_, ct) =>
@@ -32,7 +32,7 @@ internal static class MongoDocuments
                 if (await users.Find(session, u => u.Email == user.Email).AnyAsync(ct))
                     return Results.Conflict();
                 await users.InsertOneAsync(session, user, cancellationToken: ct);
-                return await context.KeepAnswerAsync(Results.Created(), answer => answers.KeepAsync(session, answer, ct));
+                return await context.KeepAnswerAsync(Results.Created(), response => responseStore.KeepAsync(session, response, ct));
             });
         });
         #endregion

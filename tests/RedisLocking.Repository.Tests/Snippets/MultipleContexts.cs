@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The examples of multiple EF Core contexts on one database.</summary>
+/// <summary>Contains the snippets for docs/fencing/ef-core.md.</summary>
 internal static class MultipleContexts
 {
     public static void AddReadContext(WebApplicationBuilder builder)
@@ -14,7 +14,7 @@ internal static class MultipleContexts
         builder.AddFence<ContractsDb>(options =>
         {
             options.RecordTokenOnAcquire = true;
-            options.SuppressStartupWarnings<ReportsDb>();   // ReportsDb never writes under a lock
+            options.SuppressStartupWarnings<ReportsDb>();   // ReportsDb never writes under a lock.
         });
         #endregion
     }
@@ -28,12 +28,36 @@ internal static class MultipleContexts
             await using var joined = await passes.Database.UseTransactionAsync(contracts.Database.CurrentTransaction!.GetDbTransaction());
 
             await SignContractAsync(contracts, id);
-            await RegisterPassAsync(passes, id);   // or publish an event whose handler runs in the same scope
+            await RegisterPassAsync(passes, id);   // Or publish an event whose handler runs in the same scope.
         });
         #endregion
     }
 
-    private static Task<int> SignContractAsync(ContractsDb contracts, int id) => contracts.Add(new Contract(id)).Context.SaveChangesAsync();
+    public static void MapFenced(WebApplication app)
+    {
+        #region ef-fenced
+        app.MapPost("/contracts/{id}/renew", [Locked("contract:{id}"), Fenced<ContractsDb>] async (int id, ContractsDb contracts) =>
+        {
+            await ArchiveContractAsync(contracts, id);   // Each method calls SaveChangesAsync.
+            await SignContractAsync(contracts, id);
+        });
+        #endregion
+    }
+
+    public static async Task GuardAsync(ILockProvider locks, DbContext contracts, int id)
+    {
+        #region ef-guard
+        await using var lease = await locks.Mutex(LockName.Format($"contract:{id}")).AcquireAsync(TimeSpan.FromSeconds(5));
+        await using var transaction = await contracts.Database.BeginTransactionAsync();
+        await contracts.GuardAsync(lease);
+        await SignContractAsync(contracts, id);
+        await transaction.CommitAsync();
+        #endregion
+    }
+
+    private static Task<int> ArchiveContractAsync(ContractsDb contracts, int id) => contracts.Remove(new Contract(id)).Context.SaveChangesAsync();
+
+    private static Task<int> SignContractAsync(DbContext contracts, int id) => contracts.Add(new Contract(id)).Context.SaveChangesAsync();
 
     private static Task<int> RegisterPassAsync(PassesDb passes, int id) => passes.Add(new Pass(id)).Context.SaveChangesAsync();
 

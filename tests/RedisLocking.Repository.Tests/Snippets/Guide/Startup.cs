@@ -21,10 +21,6 @@ internal static class Startup
         });
         #endregion
 
-        #region guide-fencing
-        builder.AddFence<ShopDb>();
-        #endregion
-
         #region guide-job-options
         builder.Services.AddCronJob<Report>("nightly-report", "0 2 * * *", job =>
         {

@@ -1,4 +1,3 @@
-using System.Data.Common;
 using MediatR;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -21,15 +20,6 @@ internal static class Wrong
     {
         #region guide-key-wrong
         await RetryAsync(() => SendPaymentAsync(key: Guid.NewGuid()));
-        #endregion
-    }
-
-    public static async Task WriteAsync(DbTransaction transaction, ILockLease lease)
-    {
-        #region guide-guard-wrong
-        await MarkAsPaidAsync(transaction);
-        lease.ThrowIfLost();
-        await transaction.CommitAsync();
         #endregion
     }
 
