@@ -66,7 +66,8 @@ internal static class OperationDetails
         foreach (var (header, description, maxLength) in allHeaders)
         {
             var schema = new OpenApiSchema { Type = JsonSchemaType.String, MaxLength = maxLength };
-            operation.Parameters.Add(new OpenApiParameter { Name = header, In = ParameterLocation.Header, Description = description, Schema = schema });
+            operation.Parameters.Add(
+                new OpenApiParameter { Name = header, In = ParameterLocation.Header, Description = description, Schema = schema });
         }
     }
 

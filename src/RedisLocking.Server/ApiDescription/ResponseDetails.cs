@@ -13,7 +13,8 @@ internal static class ResponseDetails
         response.Description = customText ?? GetDefaultDescription(status) ?? response.Description;
 
         // A 409 has a Retry-After header only if it has the default meaning, a held lock, which resolves over time.
-        if (status is 429 or 503 || (status == 409 && customText is null))
+        var isLockConflict = status == 409 && customText is null;
+        if (status is 429 or 503 || isLockConflict)
             AddHeader(response, "Retry-After", JsonSchemaType.Integer, "The number of seconds to wait before retrying.");
         foreach (var header in metadata.OfType<ResponseHeader>().Where(header => header.Statuses.Contains(status)))
             AddHeader(response, header.Name, JsonSchemaType.String, header.Description);

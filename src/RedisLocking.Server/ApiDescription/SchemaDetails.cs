@@ -15,22 +15,24 @@ namespace RedisLocking.Server.ApiDescription;
 /// <summary>Adds the information that ASP.NET Core can't infer to the schemas of requests and responses.</summary>
 internal static class SchemaDetails
 {
-    /// <summary>Returns whether a type has a custom JSON converter. Its schema is short, so it's inlined.</summary>
+    /// <summary>Determines whether a type has a custom JSON converter. Its schema is short, so it's inlined.</summary>
     public static bool IsInlined(Type type) => FindInlineSchema(type) is not null;
 
     public static Task Add(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellationToken)
     {
         var type = context.JsonTypeInfo.Type;
-        if (FindInlineSchema(type) is { } simple)
-            ApplyInlineSchema(schema, simple, isNullable: context.JsonPropertyInfo?.IsGetNullable ?? false);
+        if (FindInlineSchema(type) is { } inlineSchema)
+            ApplyInlineSchema(schema, inlineSchema, isNullable: context.JsonPropertyInfo?.IsGetNullable ?? false);
         if (context.JsonPropertyInfo is { AttributeProvider: { } property })
             DescribeProperty(schema, property);
-        foreach (var jsonProperty in context.JsonPropertyInfo is null ? context.JsonTypeInfo.Properties : [])
+        if (context.JsonPropertyInfo is null)
         {
             // A property that is omitted when it's null can't be required.
-            var attributes = jsonProperty.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: true);
-            if (attributes is [JsonIgnoreAttribute { Condition: JsonIgnoreCondition.WhenWritingNull }])
-                schema.Required?.Remove(jsonProperty.Name);
+            foreach (var jsonProperty in context.JsonTypeInfo.Properties)
+            {
+                if (IsOmittedWhenNull(jsonProperty.AttributeProvider))
+                    schema.Required?.Remove(jsonProperty.Name);
+            }
         }
 
         if (type == typeof(ProblemDetails))
@@ -66,22 +68,32 @@ internal static class SchemaDetails
         return type == typeof(StoredJson) || type == typeof(JsonElement) ? new OpenApiSchema { Description = "Any JSON." } : null;
     }
 
-    private static void ApplyInlineSchema(OpenApiSchema schema, OpenApiSchema simple, bool isNullable)
+    private static void ApplyInlineSchema(OpenApiSchema schema, OpenApiSchema inlineSchema, bool isNullable)
     {
-        schema.Type = simple.Type is { } type && isNullable ? type | JsonSchemaType.Null : simple.Type;
-        schema.Format = simple.Format;
-        schema.Minimum = simple.Minimum;
+        schema.Type = inlineSchema.Type is { } type && isNullable ? type | JsonSchemaType.Null : inlineSchema.Type;
+        schema.Format = inlineSchema.Format;
+        schema.Minimum = inlineSchema.Minimum;
         schema.Pattern = null;
-        schema.Description ??= simple.Description;
+        schema.Description ??= inlineSchema.Description;
     }
 
     private static void DescribeProperty(OpenApiSchema schema, ICustomAttributeProvider property)
     {
         if (property.GetCustomAttributes(typeof(AllowedValuesAttribute), inherit: true) is [AllowedValuesAttribute allowed])
-            (schema.Items as OpenApiSchema ?? schema).Enum = [.. allowed.Values.Select(value => (JsonNode)JsonValue.Create((string)value!))];
-        var ignoreAttributes = property.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: true);
-        if (ignoreAttributes is [JsonIgnoreAttribute { Condition: JsonIgnoreCondition.WhenWritingNull }])
+        {
+            // For an array, the allowed values apply to its items.
+            var valueSchema = schema.Items as OpenApiSchema ?? schema;
+            valueSchema.Enum = [.. allowed.Values.Select(value => (JsonNode)JsonValue.Create((string)value!))];
+        }
+
+        if (IsOmittedWhenNull(property))
             schema.Type &= ~JsonSchemaType.Null;
+    }
+
+    private static bool IsOmittedWhenNull(ICustomAttributeProvider? property)
+    {
+        var attributes = property?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: true);
+        return attributes is [JsonIgnoreAttribute { Condition: JsonIgnoreCondition.WhenWritingNull }];
     }
 
     /// <summary>Describes the problem details schema: the values of <c>type</c>, and the extension properties of some problem types.</summary>

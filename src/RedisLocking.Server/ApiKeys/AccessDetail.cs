@@ -19,6 +19,8 @@ internal static class AccessDetail
 
     private static string GetCallerScopes(HttpContext context) => string.Join(", ", context.User.FindAll(CallerClaims.Scope).Select(claim => claim.Value));
 
-    private static string? FindRequiredScope(HttpContext context) =>
-        context.GetEndpoint()?.Metadata.GetOrderedMetadata<IAuthorizeData>().Select(data => data.Policy).OfType<string>().LastOrDefault();
+    private static string? FindRequiredScope(HttpContext context) => context.GetEndpoint()?.Metadata.GetOrderedMetadata<IAuthorizeData>()
+        .Select(data => data.Policy)
+        .OfType<string>()
+        .LastOrDefault();
 }

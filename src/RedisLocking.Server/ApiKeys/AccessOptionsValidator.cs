@@ -21,7 +21,10 @@ internal sealed class AccessOptionsValidator(IHostEnvironment environment) : IVa
             yield return error;
         if (keys.Count > 0 && options.AllowAnonymous)
             yield return "Service:AllowAnonymous is true, so the API keys have no effect. Remove the keys or AllowAnonymous.";
-        if (keys.Count == 0 && file.Error is null && !options.AllowAnonymous && !environment.IsDevelopment())
+
+        var hasNoKeys = keys.Count == 0 && file.Error is null;
+        var requiresKeys = !options.AllowAnonymous && !environment.IsDevelopment();
+        if (hasNoKeys && requiresKeys)
         {
             yield return "There are no API keys (Service:ApiKeys, Service:ApiKeysFile), so no client could use the service. "
                 + "Create a key with the argument 'create-key' and configure its hash, "

@@ -13,7 +13,10 @@ internal sealed class ApiKey
 
     public ApiKey(ApiKeyOptions options)
     {
-        _hash = TryReadHash(options.Hash, out var hash) ? hash : throw new ArgumentException("The key's options were not validated.", nameof(options));
+        if (!TryReadHash(options.Hash, out var hash))
+            throw new ArgumentException("The key's options were not validated.", nameof(options));
+
+        _hash = hash;
         Name = options.Name!;
         IsRestricted = options.Prefixes.Count > 0;
         Principal = CallerClaims.CreatePrincipal(options.Name!, options.Scopes, options.Prefixes);
@@ -28,7 +31,7 @@ internal sealed class ApiKey
     /// <summary>Gets the principal of a caller that uses this key.</summary>
     public ClaimsPrincipal Principal { get; }
 
-    /// <summary>Returns whether <paramref name="digest"/> is the hash of this key. The comparison takes constant time.</summary>
+    /// <summary>Determines whether <paramref name="digest"/> is the hash of this key. The comparison takes constant time.</summary>
     public bool Matches(ReadOnlySpan<byte> digest) => CryptographicOperations.FixedTimeEquals(_hash, digest);
 
     /// <summary>Returns the configuration errors of the keys. If there are any, none of the keys is accepted.</summary>
@@ -87,7 +90,8 @@ internal sealed class ApiKey
         if (text is null || !text.StartsWith(HashPrefix, StringComparison.Ordinal) || text.Length != HashPrefix.Length + (2 * SHA256.HashSizeInBytes))
             return false;
         var bytes = new byte[SHA256.HashSizeInBytes];
-        if (Convert.FromHexString(text.AsSpan(HashPrefix.Length), bytes, out _, out _) != System.Buffers.OperationStatus.Done)
+        var status = Convert.FromHexString(text.AsSpan(HashPrefix.Length), bytes, out _, out _);
+        if (status != System.Buffers.OperationStatus.Done)
             return false;
         hash = bytes;
         return true;

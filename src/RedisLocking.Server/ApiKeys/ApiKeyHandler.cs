@@ -33,7 +33,7 @@ internal sealed class ApiKeyHandler(IOptionsMonitor<AuthenticationSchemeOptions>
             : AuthenticateResult.Fail("The API key is unknown.");
     }
 
-    /// <summary>Returns whether the request contains an API key, even an unknown one.</summary>
+    /// <summary>Determines whether the request contains an API key, even an unknown one.</summary>
     public static bool HasKey(HttpRequest request) => TryReadKey(request, out _);
 
     private static bool TryReadKey(HttpRequest request, [NotNullWhen(true)] out string? key)

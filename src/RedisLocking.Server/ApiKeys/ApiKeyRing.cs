@@ -21,7 +21,9 @@ internal sealed class ApiKeyRing
         _keys = [.. _accepted.Select(key => new ApiKey(key))];
         if (_options.ApiKeysFile is { Length: > 0 } file)
             TryReplace(KeysFile.Read(file));
-        AllowsAnonymous = _options.AllowAnonymous || (_keys.Length == 0 && _error is null && environment.IsDevelopment());
+
+        var hasNoKeys = _keys.Length == 0 && _error is null;
+        AllowsAnonymous = _options.AllowAnonymous || (hasNoKeys && environment.IsDevelopment());
     }
 
     /// <summary>Gets a value indicating whether anonymous callers are accepted. The value doesn't change until the service restarts.</summary>
@@ -37,7 +39,7 @@ internal sealed class ApiKeyRing
     public IEnumerable<string> Warnings => ApiKey.FindWarnings(_accepted);
 
     /// <summary>Replaces the keys from the file if the file has changed and the new keys are valid.</summary>
-    /// <returns>Whether the keys were replaced.</returns>
+    /// <returns><see langword="true"/> if the keys were replaced.</returns>
     public bool TryReplace(KeysFile file)
     {
         IReadOnlyList<ApiKeyOptions> all = [.. _options.ApiKeys, .. file.Keys];

@@ -21,10 +21,10 @@ internal static class CallerClaims
         ],
         Scheme));
 
-    /// <summary>Returns whether the caller is restricted to names with certain prefixes.</summary>
+    /// <summary>Determines whether the caller is restricted to names with certain prefixes.</summary>
     public static bool IsRestricted(this ClaimsPrincipal caller) => caller.HasClaim(claim => claim.Type == Prefix);
 
-    /// <summary>Returns whether the caller is allowed to use a name.</summary>
+    /// <summary>Determines whether the caller is allowed to use a name.</summary>
     public static bool CanAccess(this ClaimsPrincipal caller, string name)
     {
         var isRestricted = false;

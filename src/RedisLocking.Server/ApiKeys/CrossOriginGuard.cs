@@ -22,7 +22,7 @@ internal sealed class CrossOriginGuard(ApiKeyRing keys)
     }
 
     /// <summary>
-    /// Returns whether a request is cross-origin. It uses <c>Sec-Fetch-Site</c>, which browsers send only on secure connections, and otherwise compares the
+    /// Determines whether a request is cross-origin. It uses <c>Sec-Fetch-Site</c>, which browsers send only on secure connections, and otherwise compares the
     /// <c>Origin</c> and <c>Host</c> headers.
     /// </summary>
     private static bool IsCrossOrigin(HttpRequest request)

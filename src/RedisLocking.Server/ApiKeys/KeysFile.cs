@@ -33,7 +33,11 @@ internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Error
         // Decoding replaces invalid UTF-8 bytes with U+FFFD.
         var invalidIndex = text.IndexOf('\uFFFD', StringComparison.Ordinal);
         if (invalidIndex >= 0)
-            return Invalid($"The file is not UTF-8 at line {text.AsSpan(0, invalidIndex).Count('\n') + 1}. Save it as UTF-8 instead of ANSI or Windows-1252.");
+        {
+            var line = text.AsSpan(0, invalidIndex).Count('\n') + 1;
+            return Invalid($"The file is not UTF-8 at line {line}. Save it as UTF-8 instead of ANSI or Windows-1252.");
+        }
+
         var json = Encoding.UTF8.GetBytes(text);
         if (JsonSyntax.FindError(json, isLenient: true) is { } syntaxError)
             return Invalid($"The file is {syntaxError}.");

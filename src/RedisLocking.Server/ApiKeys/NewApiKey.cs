@@ -6,9 +6,11 @@ namespace RedisLocking.Server.ApiKeys;
 /// <summary>Represents a generated API key, which is shown once, and its hash for the configuration.</summary>
 internal sealed record NewApiKey(string Key, string Hash)
 {
+    private const int KeySizeInBytes = 32;
+
     public static NewApiKey Create()
     {
-        var key = "rlk_" + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
+        var key = "rlk_" + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(KeySizeInBytes));
         return new NewApiKey(key, "sha256:" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key))));
     }
 

@@ -1,6 +1,6 @@
 namespace RedisLocking.Server.ApiKeys;
 
-/// <summary>The scopes of an API key, which are also the names of the authorization policies.</summary>
+/// <summary>Defines the scopes of an API key, which are also the names of the authorization policies.</summary>
 internal static class Scopes
 {
     /// <summary>Allows acquiring locks, and renewing, reading and releasing leases.</summary>

@@ -53,7 +53,10 @@ internal sealed class BodyMemory : IDisposable
     public async ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpContext context)
     {
         var length = context.Request.ContentLength;
-        var reservation = length > SmallBodySize ? await StartUploadAsync(context, length.Value) : null;
+        MemoryReservation? reservation = null;
+        if (length > SmallBodySize)
+            reservation = await StartUploadAsync(context, length.Value);
+
         using var body = new MemoryStream((int)Math.Min(length ?? SmallBodySize, int.MaxValue / 2));
         var buffer = new byte[Math.Min(length ?? SmallBodySize, SmallBodySize)];
         int read;
@@ -62,6 +65,7 @@ internal sealed class BodyMemory : IDisposable
             body.Write(buffer, 0, read);
             if (reservation is null && body.Length > SmallBodySize)
             {
+                // The request has no Content-Length, so reserve the maximum size of its body.
                 var maxBodySize = context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize ?? MinLimit;
                 reservation = await StartUploadAsync(context, maxBodySize);
             }

@@ -9,6 +9,8 @@ namespace RedisLocking.Server.Bodies;
 /// <summary>Reads JSON request bodies. For an invalid body, the response describes the error and its location.</summary>
 internal static class JsonRequestBody
 {
+    private static ReadOnlySpan<byte> ByteOrderMark => "\uFEFF"u8;
+
     /// <summary>Reads the body. Returns null if there is none, or if it is <c>null</c>.</summary>
     /// <param name="context">The request.</param>
     /// <param name="type">The type to read.</param>
@@ -17,7 +19,8 @@ internal static class JsonRequestBody
     public static async Task<T?> ReadAsync<T>(HttpContext context, JsonTypeInfo<T> type, string expectedFormat)
         where T : class
     {
-        if (await ReadBytesAsync(context) is not { } text)
+        var bytes = await ReadBytesAsync(context);
+        if (bytes is not { } text)
             return null;
         try
         {
@@ -35,8 +38,11 @@ internal static class JsonRequestBody
     /// <summary>Reads a required body.</summary>
     /// <inheritdoc cref="ReadAsync{T}"/>
     public static async Task<T> ReadRequiredAsync<T>(HttpContext context, JsonTypeInfo<T> type, string expectedFormat)
-        where T : class =>
-        await ReadAsync(context, type, expectedFormat) ?? throw ProblemException.BadRequest($"The body must be {expectedFormat}.");
+        where T : class
+    {
+        var body = await ReadAsync(context, type, expectedFormat);
+        return body ?? throw ProblemException.BadRequest($"The body must be {expectedFormat}.");
+    }
 
     /// <summary>Reads the bytes of the body without a byte-order mark. Returns null if there is no body.</summary>
     /// <exception cref="ProblemException">The content type is not JSON.</exception>
@@ -54,6 +60,6 @@ internal static class JsonRequestBody
         }
 
         var text = await context.RequestServices.GetRequiredService<BodyMemory>().ReadAsync(context);
-        return text.Span.StartsWith("\uFEFF"u8) ? text[3..] : text;
+        return text.Span.StartsWith(ByteOrderMark) ? text[ByteOrderMark.Length..] : text;
     }
 }

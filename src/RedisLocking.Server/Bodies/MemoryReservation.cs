@@ -1,6 +1,6 @@
 namespace RedisLocking.Server.Bodies;
 
-/// <summary>A request's share of a <see cref="MemoryBudget"/>. It tracks how long the request has been waiting for its client.</summary>
+/// <summary>Represents a request's share of a <see cref="MemoryBudget"/>. It tracks how long the request has been waiting for its client.</summary>
 /// <param name="time">The clock.</param>
 /// <param name="disconnect">Aborts the request.</param>
 /// <param name="release">Returns the memory to the budget.</param>

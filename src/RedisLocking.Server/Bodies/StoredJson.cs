@@ -51,7 +51,9 @@ internal readonly record struct StoredJson(ReadOnlyMemory<byte> Bytes)
         {
             while (reader.Read())
             {
-                if (reader.TokenType is JsonTokenType.String or JsonTokenType.PropertyName && reader.ValueIsEscaped)
+                // GetString throws if an escape sequence is half of a surrogate pair.
+                var isString = reader.TokenType is JsonTokenType.String or JsonTokenType.PropertyName;
+                if (isString && reader.ValueIsEscaped)
                     reader.GetString();
             }
         }

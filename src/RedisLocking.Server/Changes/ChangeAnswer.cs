@@ -26,7 +26,7 @@ internal sealed record ChangeAnswer(string Id, string Key, long Revision, ValueA
 /// <param name="OldestRevision">The revision after which all changes are retained.</param>
 internal sealed record CompactedAnswer(long OldestRevision);
 
-/// <summary>The JSON types for changes.</summary>
+/// <summary>Provides the JSON serialization metadata for changes.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, AllowDuplicateProperties = false, NumberHandling = JsonNumberHandling.Strict)]
 [JsonSerializable(typeof(ChangePageAnswer))]
 [JsonSerializable(typeof(CompactedAnswer))]

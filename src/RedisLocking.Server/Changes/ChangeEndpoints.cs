@@ -68,15 +68,17 @@ internal static class ChangeEndpoints
         var page = await HistoryProblems.RunAsync(
             () => ((IRangeHistory)store.History).ReadRangeChangesAsync(range, position.Value, last ?? StoreLimits.MaxNumber, size, context.RequestAborted));
         var endPosition = ChangeId.Format(page.Position!.Value);
-        return TypedResults.Ok(new ChangePageAnswer(
-            [.. page.Changes.Where(change => context.User.CanAccessValue(change.Key)).Select(ChangeAnswer.From)],
-            page.HasMore ? endPosition : null,
-            endPosition));
+        var visibleChanges = page.Changes
+            .Where(change => context.User.CanAccessValue(change.Key))
+            .Select(ChangeAnswer.From);
+        var next = page.HasMore ? endPosition : null;
+        return TypedResults.Ok(new ChangePageAnswer([.. visibleChanges], next, endPosition));
     }
 
     private static async Task<IResult> EnableAsync(HttpContext context, IVersionedStore store)
     {
-        var body = await JsonRequestBody.ReadAsync(context, ChangesJson.Default.HistoryBody, ExpectedBody) ?? new HistoryBody();
+        var body = await JsonRequestBody.ReadAsync(context, ChangesJson.Default.HistoryBody, ExpectedBody);
+        body ??= new HistoryBody();
         try
         {
             await store.History.EnableAsync(body.ToLimits(), context.RequestAborted);
@@ -100,6 +102,7 @@ internal static class ChangeEndpoints
         return TypedResults.NoContent();
     }
 
+    // The next two methods return a value only because HistoryProblems.RunAsync requires an operation with a result.
     private static async ValueTask<bool> DisableAsync(IVersionedStore store, CancellationToken cancellationToken)
     {
         await store.History.DisableAsync(cancellationToken);
@@ -113,9 +116,11 @@ internal static class ChangeEndpoints
     }
 
     // The header takes precedence, because a browser that reconnects sends it together with the original query.
-    private static ChangePosition? ReadPosition(HttpContext context, string? after) => context.Request.Headers[LastEventId].ToString() switch
+    private static ChangePosition? ReadPosition(HttpContext context, string? after)
     {
-        { Length: > 0 } id => ChangeId.Parse(id, LastEventId),
-        _ => after is null ? null : ChangeId.Parse(after, "after"),
-    };
+        var lastEventId = context.Request.Headers[LastEventId].ToString();
+        if (lastEventId.Length > 0)
+            return ChangeId.Parse(lastEventId, LastEventId);
+        return after is null ? null : ChangeId.Parse(after, "after");
+    }
 }

@@ -24,13 +24,14 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
         {
             using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
             var history = (IRangeHistory)store.History;
-            var start = after ?? await GetCurrentPositionAsync(cancellation.Token);
+            if (after is not { } start)
+                start = await GetCurrentPositionAsync(cancellation.Token);
 
             // Probe the history before the response starts, so that an error can still be returned as a status code. This reads no later revisions.
             await HistoryProblems.RunAsync(() => history.ReadRangeChangesAsync(range, start, start.Revision, limit: 1, cancellation.Token));
             var pages = new MeteredWatch(context, history, range, memory, time).WatchAsync(start, cancellation.Token);
-            await ServerSentEvents.SendAsync(
-                context.Response, CreateMessagesAsync(pages, start, context.User.CanAccessValue, cancellation.Token), time, cancellation.Token);
+            var messages = CreateMessagesAsync(pages, start, context.User.CanAccessValue, cancellation.Token);
+            await ServerSentEvents.SendAsync(context.Response, messages, time, cancellation.Token);
         }
         catch (Exception exception) when (context.Response.HasStarted && exception is StoreUnavailableException or InvalidOperationException)
         {
@@ -52,7 +53,7 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
         yield return ServerSentEvents.FormatId(ChangeId.Format(start));
         await using var watch = pages.GetAsyncEnumerator(cancellationToken);
         HistoryCompactedException? compacted = null;
-        while (await HasNextAsync())
+        while (await TryMoveNextAsync())
         {
             var page = watch.Current;
             foreach (var change in page.Changes.Where(change => isAllowed(change.Key)))
@@ -69,7 +70,7 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
         if (compacted is not null)
             yield return ServerSentEvents.FormatEvent("compacted", new CompactedAnswer(compacted.OldestRevision), ChangesJson.Default.CompactedAnswer);
 
-        async ValueTask<bool> HasNextAsync()
+        async ValueTask<bool> TryMoveNextAsync()
         {
             try
             {

@@ -13,6 +13,8 @@ internal sealed record DashboardAsset(string Name, string ContentType, ReadOnlyM
 {
     private const string Prefix = "dashboard/"; // Must match the LogicalName in the project file.
 
+    private const int TagSizeInBytes = 16;
+
     private static readonly FrozenDictionary<string, string> ContentTypes = new Dictionary<string, string>(StringComparer.Ordinal)
     {
         [".html"] = "text/html; charset=utf-8",
@@ -23,14 +25,19 @@ internal sealed record DashboardAsset(string Name, string ContentType, ReadOnlyM
 
     /// <summary>Reads all files.</summary>
     public static IReadOnlyList<DashboardAsset> ReadAll() =>
-        [.. typeof(DashboardAsset).Assembly.GetManifestResourceNames().Where(name => name.StartsWith(Prefix, StringComparison.Ordinal)).Select(Read)];
+    [
+        .. typeof(DashboardAsset).Assembly.GetManifestResourceNames()
+            .Where(name => name.StartsWith(Prefix, StringComparison.Ordinal))
+            .Select(Read),
+    ];
 
     private static DashboardAsset Read(string resource)
     {
         using var stream = typeof(DashboardAsset).Assembly.GetManifestResourceStream(resource)!;
         var content = new byte[stream.Length];
         stream.ReadExactly(content);
-        var tag = new EntityTagHeaderValue($"\"{Convert.ToHexStringLower(SHA256.HashData(content).AsSpan(0, 16))}\"");
+        var hash = Convert.ToHexStringLower(SHA256.HashData(content).AsSpan(0, TagSizeInBytes));
+        var tag = new EntityTagHeaderValue($"\"{hash}\"");
         return new DashboardAsset(resource[Prefix.Length..], ContentTypes[Path.GetExtension(resource)], content, tag);
     }
 }

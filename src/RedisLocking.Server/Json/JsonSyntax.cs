@@ -92,8 +92,14 @@ internal static class JsonSyntax
     private static int GetOffset(ReadOnlySpan<byte> text, int line, int column)
     {
         var offset = 0;
-        for (; line > 0 && text[offset..].IndexOf((byte)'\n') is var end and >= 0; line--)
-            offset += end + 1;
+        for (var skippedLines = 0; skippedLines < line; skippedLines++)
+        {
+            var lineEnd = text[offset..].IndexOf((byte)'\n');
+            if (lineEnd < 0)
+                break;
+            offset += lineEnd + 1;
+        }
+
         return Math.Min(offset + column, text.Length);
     }
 }

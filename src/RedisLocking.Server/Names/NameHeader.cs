@@ -21,10 +21,11 @@ internal static class NameHeader
         if (!request.Headers.TryGetValue(Name, out var header))
             return inPath;
         var sent = Decode(header.ToString());
-        return GetNormalizedSegments(sent).SequenceEqual(GetNormalizedSegments(inPath), StringComparer.Ordinal)
-            ? sent
-            : throw ProblemException.BadRequest(
-                $"The name in the path doesn't match the {Name} header. If a proxy changed the name, configure it to forward the path unchanged.");
+        var matchesPath = GetNormalizedSegments(sent).SequenceEqual(GetNormalizedSegments(inPath), StringComparer.Ordinal);
+        if (matchesPath)
+            return sent;
+        throw ProblemException.BadRequest(
+            $"The name in the path doesn't match the {Name} header. If a proxy changed the name, configure it to forward the path unchanged.");
     }
 
     private static string Decode(string header)

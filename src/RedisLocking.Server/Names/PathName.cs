@@ -22,7 +22,9 @@ internal static class PathName
             throw ProblemException.BadRequest($"The path must consist of /v1/, the kind of resource, and the {description}, percent-encoded.");
         try
         {
-            return factory(NameHeader.Restore(context.Request, PercentText.Decode(path.AsSpan(start + 1))));
+            var nameInPath = PercentText.Decode(path.AsSpan(start + 1));
+            var name = NameHeader.Restore(context.Request, nameInPath);
+            return factory(name);
         }
         catch (ArgumentException exception)
         {

@@ -10,23 +10,26 @@ namespace RedisLocking.Server.Names;
 /// </summary>
 internal static class PercentText
 {
+    // A percent sign and two hexadecimal digits.
+    private const int EscapeLength = 3;
+
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <exception cref="ArgumentException">A percent sign isn't followed by two hexadecimal digits, or the bytes aren't valid UTF-8.</exception>
     public static string Decode(ReadOnlySpan<char> text)
     {
         var bytes = new ArrayBufferWriter<byte>(Math.Max(1, text.Length));
-        while (text.IndexOf('%') is var percent and >= 0)
+        for (var percent = text.IndexOf('%'); percent >= 0; percent = text.IndexOf('%'))
         {
             StrictUtf8.GetBytes(text[..percent], bytes);
-            if (text.Length < percent + 3
+            if (text.Length < percent + EscapeLength
                 || !byte.TryParse(text.Slice(percent + 1, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var decodedByte))
             {
                 throw new ArgumentException("A '%' must be followed by two hexadecimal digits.");
             }
 
             bytes.Write([decodedByte]);
-            text = text[(percent + 3)..];
+            text = text[(percent + EscapeLength)..];
         }
 
         StrictUtf8.GetBytes(text, bytes);

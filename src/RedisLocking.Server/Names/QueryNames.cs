@@ -3,6 +3,6 @@ namespace RedisLocking.Server.Names;
 /// <summary>Endpoint metadata that lists the query parameters that the endpoint reads.</summary>
 internal sealed class QueryNames(params string[] names)
 {
-    /// <summary>Returns whether the endpoint reads a parameter with this name.</summary>
+    /// <summary>Determines whether the endpoint reads a parameter with this name.</summary>
     public bool Has(string name) => names.Contains(name, StringComparer.OrdinalIgnoreCase);
 }

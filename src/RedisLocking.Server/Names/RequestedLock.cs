@@ -8,6 +8,7 @@ internal sealed record RequestedLock(LockName Name)
     public static ValueTask<RequestedLock> BindAsync(HttpContext context, ParameterInfo parameter)
     {
         _ = parameter;
-        return ValueTask.FromResult(new RequestedLock(PathName.Read(context, "lock name", text => new LockName(text))));
+        var name = PathName.Read(context, "lock name", text => new LockName(text));
+        return ValueTask.FromResult(new RequestedLock(name));
     }
 }

@@ -8,6 +8,8 @@ namespace RedisLocking.Server.Names;
 /// <summary>Adds a notice to the response and logs a warning if a request has input that is ignored, such as <c>?ttl=5m</c> or the body of a renewal.</summary>
 internal sealed class UnreadInput(TimeProvider time, ILogger<UnreadInput> logger)
 {
+    private const int MaxReportedNameLength = 32;
+
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
 
     // The timestamp of the last log message of each kind, or 0 if there was none.
@@ -52,7 +54,8 @@ internal sealed class UnreadInput(TimeProvider time, ILogger<UnreadInput> logger
             return;
 
         // The name is written to a header and to the log, so only a short alphanumeric name is included.
-        var name = unknown.Length is > 0 and <= 32 && unknown.All(char.IsAsciiLetterOrDigit) ? $"'{unknown}'" : "with an unusual name";
+        var isSafeToReport = unknown.Length is > 0 and <= MaxReportedNameLength && unknown.All(char.IsAsciiLetterOrDigit);
+        var name = isSafeToReport ? $"'{unknown}'" : "with an unusual name";
         Notices.Add(context, $"The query parameter {name} is unknown and has no effect. The options of a lock belong in the JSON body.");
         if (TryStartLogInterval(ref _queryLoggedAt))
             logger.UnknownQueryParameter(context.User.Identity?.Name ?? "", context.Request.Method, name);

@@ -26,9 +26,9 @@ internal static class ProblemCodes
     public const string Unavailable = "unavailable";
 
     /// <summary>Returns all codes.</summary>
-    public static IEnumerable<string> All() =>
-        typeof(ProblemCodes).GetFields(BindingFlags.Public | BindingFlags.Static).Where(field => field.IsLiteral)
-            .Select(field => (string)field.GetRawConstantValue()!);
+    public static IEnumerable<string> All() => typeof(ProblemCodes).GetFields(BindingFlags.Public | BindingFlags.Static)
+        .Where(field => field.IsLiteral)
+        .Select(field => (string)field.GetRawConstantValue()!);
 
     public static string GetTypeUri(string code) => $"urn:redislocking:problem:{code}";
 

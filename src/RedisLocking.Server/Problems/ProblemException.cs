@@ -36,5 +36,8 @@ internal sealed class ProblemException(int status, string code, string message, 
 
     /// <summary>Creates a 400 problem from the message of an <see cref="ArgumentException"/>, without the parameter name.</summary>
     public static ProblemException BadRequest(ArgumentException exception, string prefix = "") =>
-        BadRequest(prefix + exception.Message.Split(" (Parameter", 2)[0]);
+        BadRequest(prefix + GetMessageWithoutParameter(exception));
+
+    /// <summary>Returns the message of an exception up to the parameter name that the runtime appends.</summary>
+    public static string GetMessageWithoutParameter(ArgumentException exception) => exception.Message.Split(" (Parameter", 2)[0];
 }

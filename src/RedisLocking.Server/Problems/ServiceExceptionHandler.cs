@@ -14,7 +14,8 @@ internal sealed class ServiceExceptionHandler(TimeProvider time, ILogger<Service
 
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
-        if (CreateResponse(httpContext, exception) is not { } response)
+        var response = CreateResponse(httpContext, exception);
+        if (response is null)
             return false;
         await response.ExecuteAsync(httpContext);
         return true;

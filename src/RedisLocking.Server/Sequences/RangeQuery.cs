@@ -17,7 +17,8 @@ internal readonly record struct RangeQuery(
     /// <summary>Returns the range, or null if the query doesn't specify one.</summary>
     public SequenceOptions? ToOptions()
     {
-        return Minimum is null && Maximum is null && Cycle is null ? null : ToOptions(Minimum, Maximum, Cycle);
+        var isOmitted = Minimum is null && Maximum is null && Cycle is null;
+        return isOmitted ? null : ToOptions(Minimum, Maximum, Cycle);
     }
 
     /// <summary>Creates a range, with defaults for the values that are null.</summary>

@@ -11,6 +11,9 @@ internal sealed record RequestedSequence(string Name)
     {
         _ = parameter;
         var store = context.RequestServices.GetRequiredService<IVersionedStore>();
-        return ValueTask.FromResult(new RequestedSequence(PathName.Read(context, "sequence name", text => store.Sequence(text).Name)));
+
+        // Creating a sequence object validates the name.
+        var name = PathName.Read(context, "sequence name", text => store.Sequence(text).Name);
+        return ValueTask.FromResult(new RequestedSequence(name));
     }
 }

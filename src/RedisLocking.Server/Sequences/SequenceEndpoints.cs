@@ -79,7 +79,8 @@ internal static class SequenceEndpoints
         {
             sequence = store.Sequence(requested.Name);
             await sequence.SetRangeAsync(RangeQuery.ToOptions(newRange.Minimum, newRange.Maximum, newRange.Cycle), context.RequestAborted);
-            return TypedResults.Ok(new SequenceAnswer(requested.Name, await sequence.PeekAsync(context.RequestAborted)));
+            var nextInRange = await sequence.PeekAsync(context.RequestAborted);
+            return TypedResults.Ok(new SequenceAnswer(requested.Name, nextInRange));
         }
 
         if (body is not { Next: { } next, Range: null })
@@ -107,11 +108,12 @@ internal static class SequenceEndpoints
             throw ProblemException.BadRequest($"The body must be {ExpectedAddBody}.");
         try
         {
-            return TypedResults.Ok(new SequenceAnswer(requested.Name, await sequence.AddAsync(add, context.RequestAborted)));
+            var next = await sequence.AddAsync(add, context.RequestAborted);
+            return TypedResults.Ok(new SequenceAnswer(requested.Name, next));
         }
         catch (ArgumentOutOfRangeException exception)
         {
-            throw new ProblemException(StatusCodes.Status409Conflict, ProblemCodes.OutOfRange, exception.Message.Split(" (Parameter", 2)[0]);
+            throw new ProblemException(StatusCodes.Status409Conflict, ProblemCodes.OutOfRange, ProblemException.GetMessageWithoutParameter(exception));
         }
     }
 

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Sequences;
 
-/// <summary>The JSON types for sequences. Duplicate properties in a request are rejected.</summary>
+/// <summary>Provides the JSON serialization metadata for sequences. Duplicate properties in a request are rejected.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, AllowDuplicateProperties = false, NumberHandling = JsonNumberHandling.Strict)]
 [JsonSerializable(typeof(NextBody))]
 [JsonSerializable(typeof(SetBody))]

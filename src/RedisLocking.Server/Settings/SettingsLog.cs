@@ -1,6 +1,6 @@
 namespace RedisLocking.Server.Settings;
 
-/// <summary>The log messages about the settings of the service. They never contain a connection string.</summary>
+/// <summary>Defines the log messages about the settings of the service. They never contain a connection string.</summary>
 internal static partial class SettingsLog
 {
     // A variant of event 1 in ServiceLog, so that existing alerts on that event still match.

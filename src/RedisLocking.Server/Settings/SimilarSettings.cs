@@ -11,17 +11,20 @@ internal static class SimilarSettings
     private static readonly string[] ServerWords = ["redis", "valkey"];
     private static readonly string[] AddressWords = ["connection", "url", "uri", "host", "address", "endpoint"];
 
-    /// <summary>Gets the names of the settings that might contain the address of a Redis server, such as <c>REDIS_URL</c>.</summary>
-    public static IEnumerable<string> FindConnectionStrings(IConfiguration configuration) =>
-        configuration.AsEnumerable().Where(setting => setting.Value is not null).Select(setting => setting.Key).Where(IsSimilarToConnectionString)
-            .Order(StringComparer.OrdinalIgnoreCase);
+    /// <summary>Returns the names of the settings that might contain the address of a Redis server, such as <c>REDIS_URL</c>.</summary>
+    public static IEnumerable<string> FindConnectionStrings(IConfiguration configuration) => configuration.AsEnumerable()
+        .Where(setting => setting.Value is not null)
+        .Select(setting => setting.Key)
+        .Where(IsSimilarToConnectionString)
+        .Order(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Gets a warning if the service has an application's key prefix in its environment but uses the default prefix, or else null.</summary>
+    /// <summary>Returns a warning if the service has an application's key prefix in its environment but uses the default prefix, or else null.</summary>
     public static string? GetPrefixWarning(IConfiguration configuration)
     {
         var defaultPrefix = new RedisLockOptions().KeyPrefix;
         var applicationPrefix = configuration[ApplicationPrefix];
-        if (string.IsNullOrEmpty(applicationPrefix) || applicationPrefix == defaultPrefix || configuration[ServicePrefix] is not null)
+        var hasCustomPrefix = !string.IsNullOrEmpty(applicationPrefix) && applicationPrefix != defaultPrefix;
+        if (!hasCustomPrefix || configuration[ServicePrefix] is not null)
             return null;
 
         return $"{ApplicationPrefix} is '{applicationPrefix}', but the service doesn't read that setting and uses the prefix '{defaultPrefix}'. "

@@ -10,8 +10,11 @@ namespace RedisLocking.Server.Transactions;
 /// <param name="Results">The results of the executed operations, in order.</param>
 internal sealed record TransactionAnswer(bool Succeeded, long Revision, IReadOnlyList<OperationAnswer> Results)
 {
-    public static TransactionAnswer From(TransactionReply reply, TransactionRequest request) => new(
-        reply.Succeeded, reply.Revision, [.. (reply.Succeeded ? request.Then : request.Else).Zip(reply.Replies, OperationAnswer.From)]);
+    public static TransactionAnswer From(TransactionReply reply, TransactionRequest request)
+    {
+        var executed = reply.Succeeded ? request.Then : request.Else;
+        return new TransactionAnswer(reply.Succeeded, reply.Revision, [.. executed.Zip(reply.Replies, OperationAnswer.From)]);
+    }
 }
 
 /// <summary>The result of an operation.</summary>

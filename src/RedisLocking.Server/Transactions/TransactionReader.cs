@@ -21,13 +21,18 @@ internal sealed class TransactionReader(HttpContext context)
         return CreateOrThrow(location.Length == 0 ? "The body" : location, () => new TransactionRequest(comparisons, then, otherwise));
     }
 
-    private static Comparison Read(ComparisonBody? body, string location) =>
-        body is { Key: { } key } && ParseTarget(body) is { } target && ParseOperator(body.Operator) is { } @operator
-            ? CreateOrThrow(location, () => new Comparison(target, key, @operator, ReadOperand(body.Operand, target, location)))
-            : throw ProblemException.BadRequest(
+    private static Comparison Read(ComparisonBody? body, string location)
+    {
+        if (body is not { Key: { } key } || ParseTarget(body) is not { } target || ParseOperator(body.Operator) is not { } @operator)
+        {
+            throw ProblemException.BadRequest(
                 $"{location} must be a comparison: "
                 + "a target (\"version\", \"createRevision\", \"modifyRevision\", \"changeCount\", \"group\", \"sequence\" or \"value\"), a key, "
                 + "an operator (\"equal\", \"notEqual\", \"greater\" or \"less\"), and an operand, which is a number or, for a value, any JSON.");
+        }
+
+        return CreateOrThrow(location, () => new Comparison(target, key, @operator, ReadOperand(body.Operand, target, location)));
+    }
 
     private Operation Read(OperationBody? body, string location) => body switch
     {

@@ -16,7 +16,8 @@ internal readonly record struct KeyRangeQuery(
     /// <exception cref="ProblemException">The query specifies multiple ranges, an invalid range, or a range that the API key doesn't allow.</exception>
     public KeyRange ToKeyRange(ClaimsPrincipal caller)
     {
-        if (new[] { Prefix, Group, Key }.Count(text => text is not null) > 1)
+        var parameterCount = new[] { Prefix, Group, Key }.Count(text => text is not null);
+        if (parameterCount > 1)
             throw ProblemException.BadRequest("Send only one of prefix, group and key.");
         KeyRange range;
         try

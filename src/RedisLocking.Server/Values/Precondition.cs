@@ -13,8 +13,11 @@ internal static class Precondition
 
     /// <summary>Reads the condition for an existing value: <c>If-Match</c> with its ETag, or with an asterisk for any version.</summary>
     /// <exception cref="ProblemException">The header is missing.</exception>
-    public static async ValueTask<Comparison> ReadForDeleteAsync(HttpContext context, string key) =>
-        await ReadIfMatchAsync(context, key) ?? throw CreateRequiredException($"{MissingHeaderAdvice}.");
+    public static async ValueTask<Comparison> ReadForDeleteAsync(HttpContext context, string key)
+    {
+        var ifMatch = await ReadIfMatchAsync(context, key);
+        return ifMatch ?? throw CreateRequiredException($"{MissingHeaderAdvice}.");
+    }
 
     /// <summary>
     /// Reads the condition for a new or existing value: <c>If-Match</c>, or <c>If-None-Match</c> with an asterisk if the value must not exist.
@@ -28,10 +31,10 @@ internal static class Precondition
             return ifMatch ?? throw CreateRequiredException($"{MissingHeaderAdvice}, or an asterisk in If-None-Match if there is no value yet.");
         if (ifMatch is not null)
             throw ProblemException.BadRequest("Send either If-Match or If-None-Match, but not both.");
-        return ifNoneMatch == "*"
-            ? Compare.Absent(key)
-            : throw ProblemException.BadRequest(
-                "In a request that changes a value, If-None-Match must be an asterisk, which means that the value must not exist yet.");
+        if (ifNoneMatch == "*")
+            return Compare.Absent(key);
+        throw ProblemException.BadRequest(
+            "In a request that changes a value, If-None-Match must be an asterisk, which means that the value must not exist yet.");
     }
 
     private static async ValueTask<Comparison?> ReadIfMatchAsync(HttpContext context, string key)

@@ -10,6 +10,9 @@ internal sealed record RequestedKey(string Key)
     public static ValueTask<RequestedKey> BindAsync(HttpContext context, ParameterInfo parameter)
     {
         _ = parameter;
-        return ValueTask.FromResult(new RequestedKey(PathName.Read(context, "key", text => Operation.Get(text).Key)));
+
+        // Creating an operation validates the key.
+        var key = PathName.Read(context, "key", text => Operation.Get(text).Key);
+        return ValueTask.FromResult(new RequestedKey(key));
     }
 }

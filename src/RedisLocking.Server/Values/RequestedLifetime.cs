@@ -18,9 +18,9 @@ internal static class RequestedLifetime
     {
         // Duplicate headers are joined with commas, by a proxy or by this conversion. A handle never contains a comma.
         string? lease = context.Request.Headers[LeaseHeader];
-        return lease?.Contains(',', StringComparison.Ordinal) == true
-            ? throw ProblemException.BadRequest($"Send the header {LeaseHeader} only once. A value can be attached to only one lease.")
-            : Read(context, ttl, lease, "");
+        if (lease is not null && lease.Contains(',', StringComparison.Ordinal))
+            throw ProblemException.BadRequest($"Send the header {LeaseHeader} only once. A value can be attached to only one lease.");
+        return Read(context, ttl, lease, location: "");
     }
 
     /// <summary>Returns the lifetime, or null if the value doesn't expire.</summary>

@@ -13,7 +13,7 @@ internal static class ValueAccess
 {
     public static bool CanAccessValue(this ClaimsPrincipal caller, string key) => caller.CanAccess(EntryNames.FindGroup(key) ?? key);
 
-    /// <summary>Returns whether the caller can access all values, groups and sequences of the transaction.</summary>
+    /// <summary>Determines whether the caller can access all values, groups and sequences of the transaction.</summary>
     public static bool CanExecute(this ClaimsPrincipal caller, TransactionRequest transaction) =>
         transaction.Comparisons.All(caller.CanCompare)
         && transaction.Then.Concat(transaction.Else).All(caller.CanExecute);

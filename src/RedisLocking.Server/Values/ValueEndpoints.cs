@@ -55,9 +55,12 @@ internal static class ValueEndpoints
 
         // The size of the value is unknown until it's read, so reserve the maximum. For a small value, release the reservation before sending.
         var reservation = await memory.ReserveResponseAsync(context, StoreLimits.MaxValueBytes);
-        var found = revision is null
-            ? await ReadAsync(store, requested.Key, context.RequestAborted)
-            : await ReadAsOfAsync(store, requested.Key, revision.Value, context.RequestAborted);
+        StoredEntry? found;
+        if (revision is null)
+            found = await ReadAsync(store, requested.Key, context.RequestAborted);
+        else
+            found = await ReadAsOfAsync(store, requested.Key, revision.Value, context.RequestAborted);
+
         if (found is not { Value.Length: > BodyMemory.SmallBodySize })
             reservation.Dispose();
         return found is { } entry
@@ -65,8 +68,11 @@ internal static class ValueEndpoints
             : ServiceProblems.NoValue();
     }
 
-    private static async Task<StoredEntry?> ReadAsync(IVersionedStore store, string key, CancellationToken cancellationToken) =>
-        (await store.ExecuteAsync(new TransactionRequest([], [Operation.Get(key)], []), cancellationToken)).Replies[0].Entry;
+    private static async Task<StoredEntry?> ReadAsync(IVersionedStore store, string key, CancellationToken cancellationToken)
+    {
+        var reply = await store.ExecuteAsync(new TransactionRequest([], [Operation.Get(key)], []), cancellationToken);
+        return reply.Replies[0].Entry;
+    }
 
     private static async Task<StoredEntry?> ReadAsOfAsync(IVersionedStore store, string key, long revision, CancellationToken cancellationToken)
     {
@@ -83,9 +89,13 @@ internal static class ValueEndpoints
             return ServiceProblems.NameNotAllowed();
         var condition = await Precondition.ReadForPutAsync(context, key);
         var lifetime = RequestedLifetime.Read(context, ttl);
-        var value = await JsonRequestBody.ReadBytesAsync(context) ?? throw ProblemException.BadRequest("The body must be JSON, but it is empty.");
-        var (put, rejection) = await ChangeAsync(context, store, memory, condition, CreatePut(key, StoredJson.Validate(value), lifetime));
-        if (put?.Entry is not { } entry)
+        var body = await JsonRequestBody.ReadBytesAsync(context);
+        if (body is null)
+            throw ProblemException.BadRequest("The body must be JSON, but it is empty.");
+
+        var put = CreatePut(key, StoredJson.Validate(body.Value), lifetime);
+        var (reply, rejection) = await ChangeAsync(context, store, memory, condition, put);
+        if (reply?.Entry is not { } entry)
             return rejection!;
         context.Response.GetTypedHeaders().ETag = CreateETag(entry.Version);
         return entry.Version == entry.CreateRevision ? TypedResults.Created() : TypedResults.NoContent();
@@ -112,7 +122,8 @@ internal static class ValueEndpoints
         // Read the version in a separate call, because it comes with the whole value. As part of the write, that reply would bypass the memory budget, and
         // Redis would store it in the record of the call.
         using var reservation = await memory.ReserveResponseAsync(context, StoreLimits.MaxValueBytes);
-        var version = (await ReadAsync(store, change.Key, context.RequestAborted))?.Version ?? 0;
+        var current = await ReadAsync(store, change.Key, context.RequestAborted);
+        var version = current?.Version ?? 0;
         if (version > 0)
             context.Response.GetTypedHeaders().ETag = CreateETag(version);
         return (null, ServiceProblems.Stale(version));

@@ -30,7 +30,10 @@ internal static class ValueListing
         while (true)
         {
             var page = await ReadAsync(store, range, after, size, context.RequestAborted);
-            var visible = page.Entries.Where(entry => context.User.CanAccessValue(entry.Key)).Select(ValueAnswer.From).ToList();
+            var visible = page.Entries
+                .Where(entry => context.User.CanAccessValue(entry.Key))
+                .Select(ValueAnswer.From)
+                .ToList();
 
             // Skip a page without visible values, so that the cursor never reveals a key that the caller can't access.
             if (visible.Count == 0 && page.HasMore)

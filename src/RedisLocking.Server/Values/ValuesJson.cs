@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Values;
 
-/// <summary>The JSON types for listings of values.</summary>
+/// <summary>Provides the JSON serialization metadata for listings of values.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, NumberHandling = JsonNumberHandling.Strict)]
 [JsonSerializable(typeof(ValuePageAnswer))]
 internal sealed partial class ValuesJson : JsonSerializerContext;
