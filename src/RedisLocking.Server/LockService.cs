@@ -148,9 +148,11 @@ internal static class LockService
         services.AddProblemDetails(problems => problems.CustomizeProblemDetails = problem =>
         {
             // Responses that the framework creates get the problem type that corresponds to their status code.
-            if (problem.ProblemDetails.Type?.StartsWith(ProblemCodes.GetTypeUri(""), StringComparison.Ordinal) != true)
+            var hasServiceType = problem.ProblemDetails.Type is { } type && type.StartsWith(ProblemCodes.GetTypeUri(""), StringComparison.Ordinal);
+            if (!hasServiceType)
                 problem.ProblemDetails.Type = ProblemCodes.GetTypeUri(ProblemCodes.FromStatus(problem.HttpContext.Response.StatusCode));
-            problem.ProblemDetails.Detail ??= AccessDetail.Find(problem.HttpContext) ?? ProblemCodes.GetDefaultDetail(problem.HttpContext.Response.StatusCode);
+            problem.ProblemDetails.Detail ??= AccessDetail.Find(problem.HttpContext);
+            problem.ProblemDetails.Detail ??= ProblemCodes.GetDefaultDetail(problem.HttpContext.Response.StatusCode);
         });
         services.AddExceptionHandler<ServiceExceptionHandler>();
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);

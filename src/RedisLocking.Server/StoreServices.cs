@@ -58,7 +58,8 @@ internal static class StoreServices
             services.PostConfigure<RedisStoreOptions>(values =>
             {
                 // The password for the lock server must not be sent to a different server.
-                values.PasswordFile = Normalize(values.PasswordFile) ?? (values.ConnectionString is null ? passwordFile : null);
+                var defaultPasswordFile = values.ConnectionString is null ? passwordFile : null;
+                values.PasswordFile = Normalize(values.PasswordFile) ?? defaultPasswordFile;
                 values.ConnectionString ??= GetConnectionString(builder.Configuration);
             });
             services.AddSingleton<IValidateOptions<RedisStoreOptions>, StorePrefixValidator>();

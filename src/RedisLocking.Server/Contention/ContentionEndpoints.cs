@@ -9,9 +9,10 @@ internal static class ContentionEndpoints
 {
     private const int MaxLocks = 50;
 
-    public static void MapContention(this IEndpointRouteBuilder routes) => routes.MapGet("/contention", GetContentionAsync).WithName("getContention")
-        .WithTags("Operators").RequireAuthorization(Scopes.Read).WithSummary("Returns the locks with the longest waits.").Produces<ContentionAnswer>()
-        .ProducesProblems();
+    public static void MapContention(this IEndpointRouteBuilder routes) =>
+        routes.MapGet("/contention", GetContentionAsync).WithName("getContention").WithTags("Operators").RequireAuthorization(Scopes.Read)
+            .WithSummary("Returns the locks with the longest waits.")
+            .Produces<ContentionAnswer>().ProducesProblems();
 
     private static async Task<IResult> GetContentionAsync(
         HttpContext context, ContentionTable contention, LockSurvey survey, LockIndex index, string? prefix = null)
@@ -21,15 +22,15 @@ internal static class ContentionEndpoints
         bool Includes(string name) => (prefix is null || name.StartsWith(prefix, StringComparison.Ordinal)) && context.User.CanAccess(name);
 
         // Locks with current waiters come first, even if none of these waits has completed yet.
-        var (since, mostContended) = contention.GetMostContended(MaxLocks, Includes);
+        var (since, contended) = contention.GetMostContended(MaxLocks, Includes);
         var withWaiters = waiters
             .Where(pair => Includes(pair.Key))
             .OrderByDescending(pair => pair.Value)
             .Take(MaxLocks)
-            .Select(pair => mostContended.FirstOrDefault(entry => entry.Name == pair.Key)
+            .Select(pair => contended.FirstOrDefault(entry => entry.Name == pair.Key)
                 ?? new LockContention(pair.Key, Acquisitions: 0, Rejections: 0, P50: 0, P99: 0));
         var locks =
-            from entry in withWaiters.Union(mostContended).Take(MaxLocks)
+            from entry in withWaiters.Union(contended).Take(MaxLocks)
             let waiterCount = waiters.GetValueOrDefault(entry.Name)
             select new ContendedAnswer(entry.Name, entry.Acquisitions, entry.Rejections, entry.P50, entry.P99, waiterCount);
         return TypedResults.Ok(new ContentionAnswer(since, [.. locks]));

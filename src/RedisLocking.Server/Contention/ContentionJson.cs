@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Contention;
 
-/// <summary>The JSON types for contention.</summary>
+/// <summary>Provides the JSON serialization metadata for contention.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(ContentionAnswer))]
 internal sealed partial class ContentionJson : JsonSerializerContext;

@@ -24,7 +24,7 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
             return;
         lock (_gate)
         {
-            Rotate_NeedsLock();
+            Rotate_NeedsGate();
             if (!_current.TryGetValue(lockEvent.Name, out var counts))
             {
                 if (_current.Count >= MaxLocks)
@@ -44,7 +44,7 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
     {
         lock (_gate)
         {
-            Rotate_NeedsLock();
+            Rotate_NeedsGate();
             var all = new Dictionary<string, Counts>(StringComparer.Ordinal);
             foreach (var (name, counts) in _previous.Concat(_current).Where(pair => includes(pair.Key)))
             {
@@ -59,7 +59,9 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
 
             var locks = all
                 .Where(pair => pair.Value.Waited > 0 || pair.Value.Rejections > 0)
-                .OrderByDescending(pair => pair.Value.Waited).ThenByDescending(pair => pair.Value.Rejections).ThenBy(pair => pair.Key, StringComparer.Ordinal)
+                .OrderByDescending(pair => pair.Value.Waited)
+                .ThenByDescending(pair => pair.Value.Rejections)
+                .ThenBy(pair => pair.Key, StringComparer.Ordinal)
                 .Take(maxCount)
                 .Select(pair => new LockContention(
                     pair.Key, pair.Value.Acquisitions, pair.Value.Rejections, pair.Value.Waits.Quantile(0.5), pair.Value.Waits.Quantile(0.99)));
@@ -67,7 +69,7 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
         }
     }
 
-    private void Rotate_NeedsLock()
+    private void Rotate_NeedsGate()
     {
         var now = time.GetUtcNow();
         if (now - _currentStart < Period)

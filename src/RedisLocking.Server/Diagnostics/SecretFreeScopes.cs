@@ -16,10 +16,17 @@ internal sealed class SecretFreeScopes : IExternalScopeProvider
         _scopes.ForEachScope(callback, state);
     }
 
-    public IDisposable Push(object? state) => _scopes.Push(
-        state is IReadOnlyList<KeyValuePair<string, object?>> values && values.Any(value => SecretPath.TryRedact(value.Value as string) is not null)
-            ? new Scope([.. values.Select(value => KeyValuePair.Create(value.Key, SecretPath.TryRedact(value.Value as string) ?? value.Value))])
-            : state);
+    public IDisposable Push(object? state)
+    {
+        if (state is IReadOnlyList<KeyValuePair<string, object?>> values && values.Any(ContainsHandle))
+            return _scopes.Push(new Scope([.. values.Select(Redact)]));
+        return _scopes.Push(state);
+    }
+
+    private static bool ContainsHandle(KeyValuePair<string, object?> pair) => SecretPath.TryRedact(pair.Value as string) is not null;
+
+    private static KeyValuePair<string, object?> Redact(KeyValuePair<string, object?> pair) =>
+        new(pair.Key, SecretPath.TryRedact(pair.Value as string) ?? pair.Value);
 
     private sealed class Scope(KeyValuePair<string, object?>[] values) : IReadOnlyList<KeyValuePair<string, object?>>
     {

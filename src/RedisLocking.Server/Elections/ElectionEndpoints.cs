@@ -19,7 +19,7 @@ namespace RedisLocking.Server.Elections;
 /// </summary>
 internal static class ElectionEndpoints
 {
-    /// <summary>The maximum body size, which allows for a value in which every character is escaped, plus the rest of the request.</summary>
+    /// <summary>The maximum body size, which allows for a value in which every byte is escaped as six characters, plus the rest of the request.</summary>
     private const long MaxBodySize = (6 * IElection.MaxValueBytes) + LimitServices.MaxBodySize;
 
     public static void MapElections(this IEndpointRouteBuilder api)

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Elections;
 
-/// <summary>The JSON types for elections. Duplicate properties in a request are rejected.</summary>
+/// <summary>Provides the JSON serialization metadata for elections. Duplicate properties in a request are rejected.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, AllowDuplicateProperties = false, NumberHandling = JsonNumberHandling.Strict)]
 [JsonSerializable(typeof(CampaignRequest))]
 [JsonSerializable(typeof(ProclaimRequest))]

@@ -64,7 +64,8 @@ internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, Bod
     private async Task<long> MeasureLeaderAsync(HttpContext context, IElection election, CancellationToken cancellationToken)
     {
         using var reservation = await memory.ReserveLeaderAsync(context);
-        return GetRetainedBytes(await election.GetLeaderAsync(cancellationToken));
+        var leader = await election.GetLeaderAsync(cancellationToken);
+        return GetRetainedBytes(leader);
     }
 
     private static byte[] CreateMessage(LockName name, LeadershipChange change) => change.Leader is { } leader

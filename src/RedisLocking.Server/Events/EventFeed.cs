@@ -29,7 +29,8 @@ internal sealed class EventFeed : ILockObserver
     /// <summary>Adds a subscriber until the result is disposed. Returns null if the limit is reached.</summary>
     public Subscription? TrySubscribe()
     {
-        if (Interlocked.Increment(ref _count) > MaxListeners)
+        var count = Interlocked.Increment(ref _count);
+        if (count > MaxListeners)
         {
             Interlocked.Decrement(ref _count);
             return null;

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Events;
 
-/// <summary>The JSON types for events and for the messages between service instances.</summary>
+/// <summary>Provides the JSON serialization metadata for events and for the messages between service instances.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(LockEvent))]
 [JsonSerializable(typeof(HistoryAnswer))]

@@ -42,7 +42,7 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
             {
                 case LockEventType.Granted or LockEventType.HandedOff when lockEvent.LeaseId is { } id:
                     if (!_ended.Contains(id) && leases.Find(id) is null)
-                        StartLease(lockEvent, id, lockEvent.At + (lockEvent.ExpiresIn is { } seconds ? TimeSpan.FromSeconds(seconds) : null));
+                        StartLease(lockEvent, id, GetExpiration(lockEvent));
                     break;
 
                 case LockEventType.Forced:
@@ -127,9 +127,14 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
             return;
         var acquisition = new LockEvent(LockEventType.Granted, info.Name.Value, now, GetForm(info, holder), holder.LeaseId, holder.Owner);
         if (_hasPolled)
+        {
             StartLease(acquisition, holder.LeaseId, now + holder.ExpiresIn);
-        else // The first poll can find leases from the instances before a deployment. A crash of their holders must still count as a loss.
+        }
+        else
+        {
+            // The first poll can find leases from the instances before a deployment. A crash of their holders must still count as a loss.
             Track(new KnownLease(holder.LeaseId, acquisition) { Expires = now + holder.ExpiresIn, IsFromService = true });
+        }
     }
 
     private void StartLease(LockEvent acquisition, string id, DateTimeOffset? expires)
@@ -149,7 +154,8 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
             EndUnreported(other, acquisition.At);
 
         var waitedSince = acquisition.At - TimeSpan.FromSeconds(acquisition.Waited ?? 0);
-        var isHandedOff = acquisition.Waited is null or > 0 && _lastEnds.TryFind(acquisition.Name, out var ended) && ended >= waitedSince;
+        var mayHaveWaited = acquisition.Waited is null or > 0;
+        var isHandedOff = mayHaveWaited && _lastEnds.TryFind(acquisition.Name, out var ended) && ended >= waitedSince;
         Track(lease);
         publish(isHandedOff ? acquisition with { Type = LockEventType.HandedOff } : acquisition);
     }
@@ -200,6 +206,9 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
         _ended.Rotate(now);
         _lastEnds.Rotate(now);
     }
+
+    private static DateTimeOffset? GetExpiration(LockEvent acquisition) =>
+        acquisition.ExpiresIn is { } seconds ? acquisition.At + TimeSpan.FromSeconds(seconds) : null;
 
     private static LockForm GetForm(LockInfo info, LockHolder holder) => (info.Type, holder.Mode) switch
     {

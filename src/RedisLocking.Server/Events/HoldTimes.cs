@@ -18,12 +18,14 @@ internal sealed class HoldTimes(LockMetrics metrics)
 
     public void RecordRelease(string leaseId, DateTimeOffset time)
     {
-        TimeSpan? held;
+        DateTime? acquiredAt;
         lock (_gate)
-            held = time.UtcDateTime - _acquiredAt.Take(leaseId);
+            acquiredAt = _acquiredAt.Take(leaseId);
+        if (acquiredAt is null)
+            return;
 
         // The duration can be negative if the clock of the other instance is behind.
-        if (held is { } duration)
-            metrics.RecordHoldDuration(LeaseKind.GetTagValue(leaseId), duration > TimeSpan.Zero ? duration : TimeSpan.Zero);
+        var duration = time.UtcDateTime - acquiredAt.Value;
+        metrics.RecordHoldDuration(LeaseKind.GetTagValue(leaseId), duration > TimeSpan.Zero ? duration : TimeSpan.Zero);
     }
 }

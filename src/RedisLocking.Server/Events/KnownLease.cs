@@ -24,6 +24,6 @@ internal sealed class KnownLease(string id, LockEvent acquisition)
     /// <summary>Gets a value indicating whether the lease was acquired through the service, so that an instance will report its release.</summary>
     public bool IsFromService { get; init; } = acquisition.Token is not null;
 
-    /// <summary>Returns whether the lease might have expired. <see cref="Expires"/> is late by the latency of the store's reply.</summary>
+    /// <summary>Determines whether the lease might have expired. <see cref="Expires"/> is late by the latency of the store's reply.</summary>
     public bool MayHaveExpiredAt(DateTimeOffset now) => Expires - HeldLeases.MaxMessageDelay <= now;
 }

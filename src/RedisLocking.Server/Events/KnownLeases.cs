@@ -31,7 +31,7 @@ internal sealed class KnownLeases(LockMetrics metrics)
         }
 
         leases.Add(lease);
-        Measure(lease, 1);
+        ChangeHeldCount(lease, 1);
     }
 
     public void Remove(string id)
@@ -42,13 +42,13 @@ internal sealed class KnownLeases(LockMetrics metrics)
         leases.Remove(lease);
         if (leases.Count == 0)
             _byName.Remove(lease.Name);
-        Measure(lease, -1);
+        ChangeHeldCount(lease, -1);
     }
 
     public void Clear()
     {
         foreach (var lease in _byId.Values)
-            Measure(lease, -1);
+            ChangeHeldCount(lease, -1);
         _byId.Clear();
         _byName.Clear();
     }
@@ -72,7 +72,7 @@ internal sealed class KnownLeases(LockMetrics metrics)
         _unknownByKind = unknown;
     }
 
-    private void Measure(KnownLease lease, int change)
+    private void ChangeHeldCount(KnownLease lease, int change)
     {
         if (LeaseKind.IsDetached(lease.Id))
             metrics.ChangeHeldCount(LeaseKind.GetTagValue(lease.Id), change);

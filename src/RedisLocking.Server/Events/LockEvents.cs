@@ -54,7 +54,7 @@ internal sealed class LockEvents
     {
         if (lockEvent is { Type: LockEventType.Released, LeaseId: { } id })
         {
-            _lost.Released(id);
+            _lost.RecordRelease(id);
             _holdTimes.RecordRelease(id, lockEvent.At);
         }
         else if (lockEvent.Type == LockEventType.Forced)

@@ -42,7 +42,7 @@ internal sealed class LostLeases(TimeProvider time)
             return _outcomes.Find(leaseId) == LeaseOutcome.Released;
     }
 
-    public void Released(string leaseId)
+    public void RecordRelease(string leaseId)
     {
         lock (_gate)
         {
@@ -74,7 +74,8 @@ internal sealed class LostLeases(TimeProvider time)
     public void RecordGone(IDetachedLease lease, KnownLease? known)
     {
         var now = time.GetUtcNow();
-        Add(lease.LeaseId, new Suspect(lease.Name.Value, lease.Owner, now, IsEarly: known?.MayHaveExpiredAt(now) == false, IsLostUnlessReleased: true));
+        var isEarly = known is not null && !known.MayHaveExpiredAt(now);
+        Add(lease.LeaseId, new Suspect(lease.Name.Value, lease.Owner, now, isEarly, IsLostUnlessReleased: true));
     }
 
     /// <summary>Resolves the suspects whose grace period has elapsed. Each lost lease is returned once.</summary>
@@ -126,6 +127,7 @@ internal sealed class LostLeases(TimeProvider time)
         }
     }
 
+    /// <summary>Represents a missing lease during its grace period. <c>IsEarly</c> indicates that it disappeared before it could have expired.</summary>
     private sealed record Suspect(string Name, string? Owner, DateTimeOffset Since, bool IsEarly, bool IsLostUnlessReleased);
 }
 

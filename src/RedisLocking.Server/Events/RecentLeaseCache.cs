@@ -38,8 +38,11 @@ internal sealed class RecentLeaseCache<T>
     public T? Take(string leaseId)
     {
         var key = GetKey(leaseId);
-        var isRemoved = _current.Remove(key, out var value) || _previous.Remove(key, out value);
-        return isRemoved ? value : null;
+        if (_current.Remove(key, out var value))
+            return value;
+        if (_previous.Remove(key, out value))
+            return value;
+        return null;
     }
 
     private static long GetKey(string leaseId)

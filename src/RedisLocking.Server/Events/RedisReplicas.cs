@@ -118,7 +118,8 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
             return;
         try
         {
-            foreach (var lockEvent in JsonSerializer.Deserialize(message[ReplicaId.Length..], EventsJson.Default.ListLockEvent) ?? [])
+            var events = JsonSerializer.Deserialize(message[ReplicaId.Length..], EventsJson.Default.ListLockEvent) ?? [];
+            foreach (var lockEvent in events)
                 OnReceived?.Invoke(lockEvent);
         }
         catch (JsonException)

@@ -14,16 +14,17 @@ internal static class ReplicaId
     // In Guid.ToByteArray, the version is in the upper four bits of this byte.
     private const int VersionOffset = 7;
     private const int DatabaseOffset = 12;
+    private const int CustomLayoutVersion = 8;
 
     public static byte[] Create(int database)
     {
         var id = RandomNumberGenerator.GetBytes(Length);
-        id[VersionOffset] = (byte)(0x80 | (id[VersionOffset] & 0x0F));
+        id[VersionOffset] = (byte)((CustomLayoutVersion << 4) | (id[VersionOffset] & 0x0F));
         BinaryPrimitives.WriteInt32BigEndian(id.AsSpan(DatabaseOffset), database);
         return id;
     }
 
     /// <summary>Returns the logical database, or null for an instance of the first release, which doesn't send it.</summary>
     public static int? GetDatabase(ReadOnlySpan<byte> id) =>
-        id[VersionOffset] >> 4 == 8 ? BinaryPrimitives.ReadInt32BigEndian(id[DatabaseOffset..]) : null;
+        id[VersionOffset] >> 4 == CustomLayoutVersion ? BinaryPrimitives.ReadInt32BigEndian(id[DatabaseOffset..]) : null;
 }

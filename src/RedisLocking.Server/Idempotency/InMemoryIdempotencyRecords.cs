@@ -3,9 +3,11 @@ namespace RedisLocking.Server.Idempotency;
 /// <summary>Stores the idempotency records in this process, for use with in-memory locks.</summary>
 internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempotencyRecords
 {
+    private const int MinCleanupThreshold = 1_000;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (byte[] Value, DateTimeOffset ExpiresAt)> _records = new(StringComparer.Ordinal);
-    private int _cleanupThreshold = 1_000;
+    private int _cleanupThreshold = MinCleanupThreshold;
 
     public Task<byte[]?> BeginAsync(RecordEntry entry, TimeSpan ttl, CancellationToken cancellationToken)
     {
@@ -23,7 +25,10 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
     public Task<byte[]?> FindAsync(string key, CancellationToken cancellationToken)
     {
         lock (_gate)
-            return Task.FromResult(_records.TryGetValue(key, out var existing) && existing.ExpiresAt > time.GetUtcNow() ? existing.Value : null);
+        {
+            var exists = _records.TryGetValue(key, out var existing) && existing.ExpiresAt > time.GetUtcNow();
+            return Task.FromResult(exists ? existing.Value : null);
+        }
     }
 
     public Task FinishAsync(RecordEntry entry, byte[] outcome, TimeSpan ttl)
@@ -57,7 +62,8 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
         lock (_gate)
         {
             var expiresAt = time.GetUtcNow() + ttl;
-            if (_records.TryGetValue(outcome.Key, out var existing) && existing.Value.AsSpan().StartsWith(outcome.Prefix) && existing.ExpiresAt > expiresAt)
+            var hasOutcome = _records.TryGetValue(outcome.Key, out var existing) && existing.Value.AsSpan().StartsWith(outcome.Prefix);
+            if (hasOutcome && existing.ExpiresAt > expiresAt)
                 _records[outcome.Key] = (existing.Value, expiresAt);
         }
 
@@ -77,7 +83,11 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
         return Task.CompletedTask;
     }
 
-    public async Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken) => await FindAsync(GetMarkKey(key), cancellationToken) is not null;
+    public async Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken)
+    {
+        var mark = await FindAsync(GetMarkKey(key), cancellationToken);
+        return mark is not null;
+    }
 
     private static string GetMarkKey(string key) => "mark:" + key;
 
@@ -94,6 +104,6 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
             return;
         foreach (var (key, _) in _records.Where(record => record.Value.ExpiresAt <= now).ToList())
             _records.Remove(key);
-        _cleanupThreshold = Math.Max(1_000, 2 * _records.Count);
+        _cleanupThreshold = Math.Max(MinCleanupThreshold, 2 * _records.Count);
     }
 }

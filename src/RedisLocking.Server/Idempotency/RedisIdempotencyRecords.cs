@@ -10,12 +10,15 @@ namespace RedisLocking.Server.Idempotency;
 /// <summary>Stores the idempotency records on the Redis server of the locks, so that any service instance can process a retry.</summary>
 internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanups cleanups) : IIdempotencyRecords
 {
-    private static readonly RedisScript Write = Load("Idempotency/write.lua");
-    private static readonly RedisScript Read = Load("Idempotency/read.lua");
-    private static readonly RedisScript Withdraw = Load("Idempotency/withdraw.lua");
-    private static readonly RedisScript Shorten = Load("Idempotency/shorten.lua");
-    private static readonly RedisScript Mark = Load("Idempotency/mark.lua");
-    private static readonly RedisScript Marked = Load("Idempotency/marked.lua");
+    private const int MarkSlotCount = 16;
+    private const int MarkSizeInBytes = 8;
+
+    private static readonly RedisScript WriteScript = Load("Idempotency/write.lua");
+    private static readonly RedisScript ReadScript = Load("Idempotency/read.lua");
+    private static readonly RedisScript WithdrawScript = Load("Idempotency/withdraw.lua");
+    private static readonly RedisScript ShortenScript = Load("Idempotency/shorten.lua");
+    private static readonly RedisScript MarkScript = Load("Idempotency/mark.lua");
+    private static readonly RedisScript MarkedScript = Load("Idempotency/marked.lua");
 
     // The number of sets at each level in each of the 16 hash slots. Together, they store about 60 million marks in Redis's compact encoding.
     private static readonly int[] SetsPerLevel = [1, 32, 1024, 32768];
@@ -28,7 +31,7 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
         var isRecorded = false;
         try
         {
-            var existing = (byte[]?)await RunAsync(Write, entry, [entry.StartValue, entry.StartValue, ToMilliseconds(ttl)], cancellationToken);
+            var existing = (byte[]?)await RunAsync(WriteScript, entry, [entry.StartValue, entry.StartValue, ToMilliseconds(ttl)], cancellationToken);
             isRecorded = existing is null;
             return existing;
         }
@@ -41,12 +44,12 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
     }
 
     public async Task<byte[]?> FindAsync(string key, CancellationToken cancellationToken) =>
-        (byte[]?)await RunAsync(Read, [GetRecordKey(key)], [], cancellationToken);
+        (byte[]?)await RunAsync(ReadScript, [GetRecordKey(key)], [], cancellationToken);
 
     public Task FinishAsync(RecordEntry entry, byte[] outcome, TimeSpan ttl)
     {
         entry.Outcome = outcome;
-        return RunAsync(Write, entry, [entry.StartValue, outcome, ToMilliseconds(ttl)], CancellationToken.None);
+        return RunAsync(WriteScript, entry, [entry.StartValue, outcome, ToMilliseconds(ttl)], CancellationToken.None);
     }
 
     public Task RemoveAsync(RecordEntry entry) => WithdrawAsync(entry, entry.Outcome ?? entry.StartValue);
@@ -54,18 +57,18 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
     public Task CloseAsync(RecordEntry entry) => WithdrawAsync(entry, entry.StartValue);
 
     public Task ShortenAsync(StoredOutcome outcome, TimeSpan ttl, CancellationToken cancellationToken) =>
-        RunAsync(Shorten, [GetRecordKey(outcome.Key)], [outcome.Prefix, ToMilliseconds(ttl)], cancellationToken);
+        RunAsync(ShortenScript, [GetRecordKey(outcome.Key)], [outcome.Prefix, ToMilliseconds(ttl)], cancellationToken);
 
     public Task MarkAsync(string key, TimeSpan ttl, CancellationToken cancellationToken)
     {
         var (sets, mark) = GetMark(key);
-        return RunAsync(Mark, sets, [mark, ToMilliseconds(ttl), ToMilliseconds(RecordTimes.Retention)], cancellationToken);
+        return RunAsync(MarkScript, sets, [mark, ToMilliseconds(ttl), ToMilliseconds(RecordTimes.Retention)], cancellationToken);
     }
 
     public async Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken)
     {
         var (sets, mark) = GetMark(key);
-        return (bool)await RunAsync(Marked, sets, [mark], cancellationToken);
+        return (bool)await RunAsync(MarkedScript, sets, [mark], cancellationToken);
     }
 
     /// <summary>
@@ -74,14 +77,18 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
     private (RedisKey[] Sets, byte[] Mark) GetMark(string key)
     {
         var digest = SHA256.HashData(Encoding.UTF8.GetBytes(key));
-        var slot = digest[0] % 16;
+        var slot = digest[0] % MarkSlotCount;
         var number = BinaryPrimitives.ReadUInt16BigEndian(digest.AsSpan(1));
         var prefix = $"{connection.KeyPrefix}:service:marks1:{{{slot:x}}}";
-        return ([.. SetsPerLevel.Select((sets, level) => (RedisKey)$"{prefix}:{level:x}:{number % sets:x}")], digest[^8..]);
+        RedisKey[] sets = [.. SetsPerLevel.Select((setCount, level) => (RedisKey)$"{prefix}:{level:x}:{number % setCount:x}")];
+        return (sets, digest[^MarkSizeInBytes..]);
     }
 
-    private Task<RedisResult> WithdrawAsync(RecordEntry entry, byte[] alsoRemoved) =>
-        RunAsync(Withdraw, entry, [entry.StartValue, alsoRemoved, entry.MayArriveLate ? ToMilliseconds(WithdrawalTtl) : 0], CancellationToken.None);
+    private Task<RedisResult> WithdrawAsync(RecordEntry entry, byte[] otherValueToRemove)
+    {
+        var withdrawalTtl = entry.MayArriveLate ? ToMilliseconds(WithdrawalTtl) : 0;
+        return RunAsync(WithdrawScript, entry, [entry.StartValue, otherValueToRemove, withdrawalTtl], CancellationToken.None);
+    }
 
     private async Task<RedisResult> RunAsync(RedisScript script, RecordEntry entry, RedisValue[] arguments, CancellationToken cancellationToken)
     {

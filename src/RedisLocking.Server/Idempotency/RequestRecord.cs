@@ -46,13 +46,19 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
     public Task<Exception?> TryMarkAsync(CancellationToken cancellationToken) =>
         TryAsync(records.MarkAsync(key.StorageKey, RecordTimes.Retention, cancellationToken));
 
-    public async Task<bool> ExistsAsync(string ifUnavailable, CancellationToken cancellationToken) =>
-        await RequireAsync(records.FindAsync(key.StorageKey, cancellationToken), ifUnavailable) is not null;
+    public async Task<bool> ExistsAsync(string ifUnavailable, CancellationToken cancellationToken)
+    {
+        var stored = await RequireAsync(records.FindAsync(key.StorageKey, cancellationToken), ifUnavailable);
+        return stored is not null;
+    }
 
     public Task<Exception?> TryBeginAsync(TimeSpan ttl, CancellationToken cancellationToken) => TryAsync(records.BeginAsync(_entry, ttl, cancellationToken));
 
-    public Task<Exception?> TryFinishAsync<T>(T outcome, JsonTypeInfo<T> json, TimeSpan ttl) =>
-        TryAsync(records.FinishAsync(_entry, key.Encrypt(JsonSerializer.SerializeToUtf8Bytes(outcome, json)), ttl));
+    public Task<Exception?> TryFinishAsync<T>(T outcome, JsonTypeInfo<T> json, TimeSpan ttl)
+    {
+        var encrypted = key.Encrypt(JsonSerializer.SerializeToUtf8Bytes(outcome, json));
+        return TryAsync(records.FinishAsync(_entry, encrypted, ttl));
+    }
 
     /// <summary>
     /// Removes the record, and retries in the background if the store is unavailable. Until then, a duplicate request sees this one as in progress.

@@ -34,7 +34,9 @@ internal sealed record SchedulerAnswer(string Application, string? Environment, 
 /// <summary>The attempt that was started, or the reason why the occurrence must not run.</summary>
 internal sealed record JobStartAnswer
 {
-    private const string AlreadyCompleted = "already-completed", Superseded = "superseded", GivenUp = "given-up";
+    private const string AlreadyCompleted = "already-completed";
+    private const string Superseded = "superseded";
+    private const string GivenUp = "given-up";
 
     /// <summary>The number of the attempt, starting at 1. Run the job only if this property is present.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -99,17 +99,27 @@ internal static class JobEndpoints
     private static async Task<T> WriteAsync<T>(HttpContext context, ILockProvider locks, LockName name, Func<IJobRecords, ValueTask<T>> write)
     {
         var records = JobRecords.From(locks);
-        var reserve = context.RequestServices.GetService<LockReserve>();
-        var needsAdmission = reserve is not null && await records.ReadAsync(name, CancellationToken.None) is { LastStarted: null };
-        using var admitted = needsAdmission ? await reserve!.AdmitAsync(new Growth(Growth.EstimateForKey(name.Value)), context.RequestAborted) : null;
+        using var admission = await AdmitIfNewAsync(context, records, name);
         try
         {
             return await write(records);
         }
-        catch (ArgumentOutOfRangeException occurrence)
+        catch (ArgumentOutOfRangeException exception)
         {
-            throw ProblemException.BadRequest(occurrence);
+            throw ProblemException.BadRequest(exception);
         }
+    }
+
+    private static async Task<IDisposable?> AdmitIfNewAsync(HttpContext context, IJobRecords records, LockName name)
+    {
+        var reserve = context.RequestServices.GetService<LockReserve>();
+        if (reserve is null)
+            return null;
+
+        var status = await records.ReadAsync(name, CancellationToken.None);
+        if (status.LastStarted is not null)
+            return null;
+        return await reserve.AdmitAsync(new Growth(Growth.EstimateForKey(name.Value)), context.RequestAborted);
     }
 
     private static IDetachedLease FindMutex(HttpContext context, ILockProvider locks, string lease)
@@ -117,9 +127,11 @@ internal static class JobEndpoints
         var detachedLease = LeaseEndpoints.Find(locks, lease, "The path does not contain the handle of a lease.");
         if (!context.User.CanAccess(detachedLease.Name.Value))
             throw ProblemException.NameNotAllowed();
-        return detachedLease.Parts.Count == 0 && KindSuffix.GetLockType(detachedLease.LeaseId) == LockType.Mutex
-            ? detachedLease
-            : throw ProblemException.BadRequest("A job requires the lease of one mutex. Acquire the lock with the job's name, without mode or permits.");
+
+        var isSingleMutex = detachedLease.Parts.Count == 0 && KindSuffix.GetLockType(detachedLease.LeaseId) == LockType.Mutex;
+        if (!isSingleMutex)
+            throw ProblemException.BadRequest("A job requires the lease of one mutex. Acquire the lock with the job's name, without mode or permits.");
+        return detachedLease;
     }
 
     private static JobScheduler? ReadScheduler(string? application, string? schedule)

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Jobs;
 
-/// <summary>The JSON types for jobs. Duplicate properties in a request are rejected.</summary>
+/// <summary>Provides the JSON serialization metadata for jobs. Duplicate properties in a request are rejected.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, AllowDuplicateProperties = false, NumberHandling = JsonNumberHandling.Strict)]
 [JsonSerializable(typeof(OccurrenceBody))]
 [JsonSerializable(typeof(BeginJobBody))]

@@ -11,10 +11,11 @@ namespace RedisLocking.Server.Leases;
 internal sealed class IdempotentRelease(IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time)
 {
     /// <summary>Releases the lease, even if the client disconnects. If the store is unavailable, the release is retried in the background.</summary>
-    /// <returns>Whether the lease was held when this request, or the first one with the same key, arrived.</returns>
+    /// <returns><see langword="true"/> if the lease was held when this request, or the first one with the same key, arrived.</returns>
     public async Task<bool> ReleaseAsync(HttpContext context, LeaseHandle handle, IDetachedLease lease)
     {
-        var record = IdempotencyKey.FromRequest(context, lease.LeaseId) is { } key ? new RequestRecord(records, key, lease.Name, startValue: []) : null;
+        var key = IdempotencyKey.FromRequest(context, lease.LeaseId);
+        var record = key is null ? null : new RequestRecord(records, key, lease.Name, startValue: []);
         try
         {
             var wasHeld = await ReleaseIfHeldAsync(lease, record);
@@ -22,13 +23,17 @@ internal sealed class IdempotentRelease(IIdempotencyRecords records, Cleanups cl
                 return wasHeld;
 
             var ifUnavailable = $"The lease of lock '{lease.Name}' is no longer valid, and it's unknown whether a previous request released it.";
-            return await record.IsMarkedAsync(ifUnavailable, context.RequestAborted) || await record.ExistsAsync(ifUnavailable, context.RequestAborted);
+            var isMarked = await record.IsMarkedAsync(ifUnavailable, context.RequestAborted);
+            if (isMarked)
+                return true;
+            return await record.ExistsAsync(ifUnavailable, context.RequestAborted);
         }
         catch (LockUnavailableException)
         {
             cleanups.RetryForLease(handle, $"The release of lock '{lease.Name}'", lease.Ttl, async () =>
             {
-                if (await ReleaseIfHeldAsync(lease, record))
+                var isReleased = await ReleaseIfHeldAsync(lease, record);
+                if (isReleased)
                     events.ReportReleased(lease, time.GetUtcNow());
             });
             throw;
@@ -39,7 +44,9 @@ internal sealed class IdempotentRelease(IIdempotencyRecords records, Cleanups cl
     {
         if (record is null)
             return await lease.ReleaseAsync(CancellationToken.None);
-        if (await lease.CheckAsync(CancellationToken.None) is null)
+
+        var remaining = await lease.CheckAsync(CancellationToken.None);
+        if (remaining is null)
             return false;
 
         // Ignore failures, because the release is more important than the mark. The record is for older instances that don't read marks.

@@ -58,7 +58,9 @@ internal static class LeaseEndpoints
     {
         try
         {
-            return LeaseHandle.TryParse(lease, null, out var handle) ? locks.Attach(handle) : throw CreateInvalidHandleException(errorMessage);
+            if (!LeaseHandle.TryParse(lease, provider: null, out var handle))
+                throw CreateInvalidHandleException(errorMessage);
+            return locks.Attach(handle);
         }
         catch (ArgumentException)
         {

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Leases;
 
-/// <summary>The JSON types for leases.</summary>
+/// <summary>Provides the JSON serialization metadata for leases.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(LeaseAnswer))]
 internal sealed partial class LeasesJson : JsonSerializerContext;

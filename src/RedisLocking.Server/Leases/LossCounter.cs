@@ -15,6 +15,7 @@ internal sealed class LossCounter(
     LostLeases lost, IIdempotencyRecords records, LockMetrics metrics, TimeProvider time, ILogger<LossCounter> logger) : BackgroundService
 {
     private const int MaxConcurrentCalls = 100;
+    private const int KeyHashSizeInBytes = 16;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -30,21 +31,28 @@ internal sealed class LossCounter(
 
     private async Task CountAsync(LostLease lease, CancellationToken cancellationToken)
     {
-        if (!await IsFirstAsync(lease, cancellationToken))
+        var isFirst = await TryRecordLossAsync(lease, cancellationToken);
+        if (!isFirst)
             return;
         metrics.RecordLoss(LeaseKind.GetTagValue(lease.Id), lease.Reason);
         logger.LeaseLost(lease.Id, lease.Name, lease.Owner, lease.Reason);
     }
 
-    private async Task<bool> IsFirstAsync(LostLease lease, CancellationToken cancellationToken)
+    /// <summary>Records the loss in the store. Returns false if it's known to have been recorded already.</summary>
+    private async Task<bool> TryRecordLossAsync(LostLease lease, CancellationToken cancellationToken)
     {
         // Hash the lease ID, because it contains the owner label, and braces in the label would act as a hash tag.
-        var key = $"lost:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(lease.Id)), 0, 16)}";
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(lease.Id));
+        var key = $"lost:{Convert.ToHexStringLower(hash, 0, KeyHashSizeInBytes)}";
         try
         {
             // The record arbitrates between instances that detect the loss concurrently. The mark stops instances that detect it later.
             var existing = await records.BeginAsync(new RecordEntry(key, Guid.NewGuid().ToByteArray()), RecordTimes.Overlap, cancellationToken);
-            if (existing is not null || await records.IsMarkedAsync(key, cancellationToken))
+            if (existing is not null)
+                return false;
+
+            var isMarked = await records.IsMarkedAsync(key, cancellationToken);
+            if (isMarked)
                 return false;
             await records.MarkAsync(key, RecordTimes.Retention, cancellationToken);
             return true;

@@ -22,7 +22,13 @@ internal static class LimitServices
     /// </summary>
     public const string SignInPath = "/v1/service";
 
-    private static readonly TimeSpan ReplenishmentPeriod = TimeSpan.FromMilliseconds(100);
+    // Unauthenticated callers get 1% of the rate of an API key, but no less than the minimum.
+    private const int UnauthenticatedRateDivisor = 100;
+    private const int MinUnauthenticatedRate = 10;
+
+    private const int ReplenishmentsPerSecond = 10;
+
+    private static readonly TimeSpan ReplenishmentPeriod = TimeSpan.FromSeconds(1) / ReplenishmentsPerSecond;
 
     public static void AddLimits(this IServiceCollection services)
     {
@@ -57,13 +63,14 @@ internal static class LimitServices
         if (context.Request.Path.Equals(SignInPath, StringComparison.OrdinalIgnoreCase))
             return RateLimitPartition.GetNoLimiter<(string?, IPAddress?)>((null, null));
         var address = context.Connection.RemoteIpAddress;
-        return RateLimitPartition.GetTokenBucketLimiter<(string?, IPAddress?)>((null, address), _ => CreateBucketOptions(Math.Max(10, perSecond / 100)));
+        return RateLimitPartition.GetTokenBucketLimiter<(string?, IPAddress?)>(
+            (null, address), _ => CreateBucketOptions(Math.Max(MinUnauthenticatedRate, perSecond / UnauthenticatedRateDivisor)));
     }
 
     private static TokenBucketRateLimiterOptions CreateBucketOptions(int perSecond) => new()
     {
         TokenLimit = perSecond,
-        TokensPerPeriod = Math.Max(1, perSecond / 10),
+        TokensPerPeriod = Math.Max(1, perSecond / ReplenishmentsPerSecond),
         ReplenishmentPeriod = ReplenishmentPeriod,
     };
 }

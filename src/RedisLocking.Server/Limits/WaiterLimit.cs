@@ -41,7 +41,8 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
     public Admission? TryEnter(HttpContext context, long payloadBytes = 0)
     {
         var requestBytes = EstimateBytes(context.Request);
-        return TryAdd(count: 1, requestBytes + payloadBytes) ? new Admission(this, requestBytes, payloadBytes) : null;
+        var isAdmitted = TryAdd(count: 1, requestBytes + payloadBytes);
+        return isAdmitted ? new Admission(this, requestBytes, payloadBytes) : null;
     }
 
     /// <summary>Counts a request that wasn't admitted, and returns its 429 response.</summary>
@@ -90,7 +91,7 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
         }
     }
 
-    /// <summary>An admitted request. Dispose it exactly once.</summary>
+    /// <summary>Represents an admitted request. Dispose it exactly once.</summary>
     internal sealed class Admission(WaiterLimit limit, long requestBytes, long payloadBytes) : IDisposable
     {
         private long _payloadBytes = payloadBytes;

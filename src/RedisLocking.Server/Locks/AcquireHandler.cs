@@ -35,8 +35,11 @@ internal sealed class AcquireHandler(
         using var admission = waiting.TryEnter(context, parameters.RetainedBytes);
         if (admission is null)
         {
+            if (key is null)
+                return waiting.Reject(context);
+
             // A retry needs no wait, and must not get 429 if the first request has acquired the lock.
-            var replay = key is null ? null : await idempotent.TryReplayAsync(key, name, parameters, context);
+            var replay = await idempotent.TryReplayAsync(key, name, parameters, context);
             return replay ?? waiting.Reject(context);
         }
 
@@ -52,7 +55,7 @@ internal sealed class AcquireHandler(
         return result;
     }
 
-    private async Task<(LeaseAnswer? Granted, IResult Response)> AcquireAsync(
+    private async Task<(LeaseAnswer? Lease, IResult Response)> AcquireAsync(
         HttpContext context, LockName name, AcquireParameters parameters, bool isIdempotent)
     {
         var startedAt = time.GetTimestamp();
@@ -88,12 +91,17 @@ internal sealed class AcquireHandler(
     private async Task<(LeaseHandle? Handle, IResult? Rejection)> TryAcquireAsync(HttpContext context, LockName name, AcquireParameters parameters)
     {
         if (parameters.Wait == TimeSpan.Zero)
-            return (await parameters.TryAcquireAsync(locks, name, context.RequestAborted), null);
+        {
+            var immediateHandle = await parameters.TryAcquireAsync(locks, name, context.RequestAborted);
+            return (immediateHandle, null);
+        }
+
         try
         {
             using var entry = requests.Add(name, parameters.Form);
             using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
-            return (await parameters.TryAcquireAsync(locks, name, cancellation.Token), null);
+            var handle = await parameters.TryAcquireAsync(locks, name, cancellation.Token);
+            return (handle, null);
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {

@@ -28,14 +28,20 @@ internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wa
     }
 
     /// <summary>Acquires the lock and returns the lease handle. Returns null if another caller held the lock for the entire wait.</summary>
-    public async ValueTask<LeaseHandle?> TryAcquireAsync(ILockProvider locks, LockName name, CancellationToken cancellationToken) => Form switch
+    public async ValueTask<LeaseHandle?> TryAcquireAsync(ILockProvider locks, LockName name, CancellationToken cancellationToken)
     {
-        LockForm.Read => await locks.ReadLock(name, Options).TryAcquireDetachedAsync(Wait, cancellationToken),
-        LockForm.Write => await locks.WriteLock(name, Options).TryAcquireDetachedAsync(Wait, cancellationToken),
-        LockForm.Semaphore => await locks.Semaphore(name, Permits, Options).TryAcquireDetachedAsync(Wait, cancellationToken),
-        LockForm.Election => await TryCampaignAsync(locks.Election(name, Options), cancellationToken),
-        _ => await locks.Mutex(name, Options).TryAcquireDetachedAsync(Wait, cancellationToken),
-    };
+        if (Form == LockForm.Election)
+            return await TryCampaignAsync(locks.Election(name, Options), cancellationToken);
+
+        var requestedLock = Form switch
+        {
+            LockForm.Read => locks.ReadLock(name, Options),
+            LockForm.Write => locks.WriteLock(name, Options),
+            LockForm.Semaphore => locks.Semaphore(name, Permits, Options),
+            _ => locks.Mutex(name, Options),
+        };
+        return await requestedLock.TryAcquireDetachedAsync(Wait, cancellationToken);
+    }
 
     /// <summary>Returns a string that identifies the request. The owner can contain any character except a line break, so it's last on its line.</summary>
     /// <remarks>Without a MinHold, the string is the same as in released versions, because a retry can reach an instance of such a version.</remarks>
@@ -49,7 +55,9 @@ internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wa
     private async ValueTask<LeaseHandle?> TryCampaignAsync(IElection election, CancellationToken cancellationToken)
     {
         await using var leadership = await election.TryCampaignAsync(Value!, Wait, cancellationToken);
-        return leadership is null ? null : await leadership.DetachAsync(cancellationToken: CancellationToken.None);
+        if (leadership is null)
+            return null;
+        return await leadership.DetachAsync(cancellationToken: CancellationToken.None);
     }
 
     private static LockForm GetForm(AcquireRequest request) => request.Permits is null ? GetForm(request.Mode) : LockForm.Semaphore;

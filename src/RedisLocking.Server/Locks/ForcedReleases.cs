@@ -43,16 +43,13 @@ internal sealed class ForcedReleases(
         ForcedAnswer? response = null;
         try
         {
-            var forced = leaseId is null
-                ? await administration.ForceReleaseAsync(name, context.RequestAborted)
-                : await administration.ForceReleaseFromAsync(name, leaseId, context.RequestAborted);
+            var forced = await ForceReleaseCoreAsync(name, leaseId, context.RequestAborted);
             if (forced is null)
                 return null;
             response = new ForcedAnswer(name.Value, forced.FencingToken, HolderAnswer.From(forced.Holders));
             var callerName = context.User.Identity?.Name ?? "";
-            var owners = string.Join(", ", forced.Holders.Select(holder => holder.Owner).OfType<string>().Distinct(StringComparer.Ordinal).Take(MaxOwners));
+            var ownerLabels = FormatOwners(forced.Holders);
             logger.Forced(callerName, name, forced.Holders.Count);
-            var ownerLabels = owners.Length == 0 ? null : owners;
             events.Report(
                 new LockEvent(LockEventType.Forced, name.Value, time.GetUtcNow(), Owner: ownerLabels, Token: forced.FencingToken) { By = callerName });
             return response;
@@ -64,5 +61,24 @@ internal sealed class ForcedReleases(
             else
                 await record.TryFinishAsync(response, LocksJson.Default.ForcedAnswer, ReplayWindow);
         }
+    }
+
+    /// <summary>Joins the first distinct owner labels of the holders. Returns null if none of them has a label.</summary>
+    private static string? FormatOwners(IReadOnlyList<LockHolder> holders)
+    {
+        var labels = holders
+            .Select(holder => holder.Owner)
+            .OfType<string>()
+            .Distinct(StringComparer.Ordinal)
+            .Take(MaxOwners);
+        var text = string.Join(", ", labels);
+        return text.Length == 0 ? null : text;
+    }
+
+    private async Task<ForcedRelease?> ForceReleaseCoreAsync(LockName name, string? leaseId, CancellationToken cancellationToken)
+    {
+        if (leaseId is null)
+            return await administration.ForceReleaseAsync(name, cancellationToken);
+        return await administration.ForceReleaseFromAsync(name, leaseId, cancellationToken);
     }
 }

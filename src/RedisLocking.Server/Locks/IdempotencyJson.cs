@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary>The JSON types for idempotency records.</summary>
+/// <summary>Provides the JSON serialization metadata for idempotency records.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(IdempotentAcquireHandler.Record))]
 internal sealed partial class IdempotencyJson : JsonSerializerContext;

@@ -35,7 +35,7 @@ internal sealed class IdempotentAcquireHandler(
     /// <param name="context">The request.</param>
     /// <param name="acquire">Acquires the lock.</param>
     public async Task<IResult> ServeAsync(
-        IdempotencyKey key, LockName name, AcquireParameters parameters, HttpContext context, Func<Task<(LeaseAnswer? Granted, IResult Response)>> acquire)
+        IdempotencyKey key, LockName name, AcquireParameters parameters, HttpContext context, Func<Task<(LeaseAnswer? Lease, IResult Response)>> acquire)
     {
         var wait = parameters.Wait;
         var fingerprint = GetFingerprint(name, parameters.Describe());
@@ -55,9 +55,12 @@ internal sealed class IdempotentAcquireHandler(
         try
         {
             // Read the mark after the record, because the mark is written before the record expires.
-            if (await record.IsMarkedAsync(notRequested, context.RequestAborted))
+            var isMarked = await record.IsMarkedAsync(notRequested, context.RequestAborted);
+            if (isMarked)
                 return ServiceProblems.RequestFinished();
-            (acquired, var response) = await acquire();
+
+            var (lease, response) = await acquire();
+            acquired = lease;
             if (acquired is null)
                 return response;
 
@@ -71,7 +74,10 @@ internal sealed class IdempotentAcquireHandler(
                 return response;
             }
 
-            if (wait == TimeSpan.Zero || !await WasWithdrawnAsync(record))
+            var wasWithdrawn = false;
+            if (wait != TimeSpan.Zero)
+                wasWithdrawn = await WasWithdrawnAsync(record);
+            if (!wasWithdrawn)
             {
                 compactor.Watch(acquired.Lease!, record.Outcome, ttl);
                 return response;
@@ -97,9 +103,9 @@ internal sealed class IdempotentAcquireHandler(
         try
         {
             var previous = await record.FindAsync(IdempotencyJson.Default.Record, ifUnavailable, context.RequestAborted);
-            return previous is null
-                ? null
-                : await ReplayAsync(record, previous, GetFingerprint(name, parameters.Describe()), ifUnavailable, context);
+            if (previous is null)
+                return null;
+            return await ReplayAsync(record, previous, GetFingerprint(name, parameters.Describe()), ifUnavailable, context);
         }
         catch (LockUnavailableException)
         {
@@ -118,7 +124,9 @@ internal sealed class IdempotentAcquireHandler(
         var failure = await record.TryMarkAsync(CancellationToken.None);
         if (failure is not null)
             throw new LockUnavailableException(AnyLock, ifUnavailable, failure);
-        if (await record.FindAsync(IdempotencyJson.Default.Record, ifUnavailable, CancellationToken.None) is not { } found)
+
+        var found = await record.FindAsync(IdempotencyJson.Default.Record, ifUnavailable, CancellationToken.None);
+        if (found is null)
             return TypedResults.NoContent();
         if (found.Granted is not { } acquired)
             return ServiceProblems.InProgress(context);
@@ -128,7 +136,7 @@ internal sealed class IdempotentAcquireHandler(
         return TypedResults.NoContent();
     }
 
-    /// <summary>Returns whether the request was withdrawn during its wait, which continues if a proxy keeps the connection open.</summary>
+    /// <summary>Determines whether the request was withdrawn during its wait, which continues if a proxy keeps the connection open.</summary>
     private static async Task<bool> WasWithdrawnAsync(RequestRecord record)
     {
         try
@@ -145,8 +153,14 @@ internal sealed class IdempotentAcquireHandler(
     {
         // The lease of a withdrawn request might still exist, but it's about to be released.
         var hasAcquired = previous.Granted is not null && previous.Asked == fingerprint;
-        var isWithdrawn = hasAcquired && await record.IsMarkedAsync(ifUnavailable, context.RequestAborted);
-        return isWithdrawn ? ServiceProblems.RequestFinished() : await CreateReplayAsync(previous, fingerprint, context);
+        if (hasAcquired)
+        {
+            var isWithdrawn = await record.IsMarkedAsync(ifUnavailable, context.RequestAborted);
+            if (isWithdrawn)
+                return ServiceProblems.RequestFinished();
+        }
+
+        return await CreateReplayAsync(previous, fingerprint, context);
     }
 
     private async Task<IResult> CreateReplayAsync(Record record, string fingerprint, HttpContext context)
@@ -159,16 +173,18 @@ internal sealed class IdempotentAcquireHandler(
 
         if (record.Granted is not { Lease: { } lease } acquired)
             return ServiceProblems.InProgress(context);
-        return await locks.Attach(lease).CheckAsync(context.RequestAborted) is { } remaining
-            ? LeaseResponses.Created(context, acquired with { ExpiresIn = remaining.TotalSeconds })
-            : ServiceProblems.LeaseGone();
+
+        var remaining = await locks.Attach(lease).CheckAsync(context.RequestAborted);
+        if (remaining is null)
+            return ServiceProblems.LeaseGone();
+        return LeaseResponses.Created(context, acquired with { ExpiresIn = remaining.Value.TotalSeconds });
     }
 
     /// <summary>
     /// Keeps or releases a lease whose record wasn't confirmed, now or when the store responds again. If the record was written, a retry at any service
     /// instance might have received the lease from it. Releasing the lease would then result in two holders.
     /// </summary>
-    /// <returns>Whether the lease is known to be kept.</returns>
+    /// <returns><see langword="true"/> if the lease is known to remain held.</returns>
     private async Task<bool> KeepIfRecordedAsync(RequestRecord record, LeaseAnswer acquired, TimeSpan ttl)
     {
         var isKept = false;
@@ -178,7 +194,11 @@ internal sealed class IdempotentAcquireHandler(
         await cleanups.RunForLeaseAsync(key: record, description, TimeSpan.FromSeconds(acquired.ExpiresIn), async () =>
         {
             var isRecorded = await record.ConfirmOutcomeAsync();
-            isKept = isRecorded && !await record.IsMarkedAsync("The mark could not be read.", CancellationToken.None);
+            var isMarked = false;
+            if (isRecorded)
+                isMarked = await record.IsMarkedAsync("The mark could not be read.", CancellationToken.None);
+
+            isKept = isRecorded && !isMarked;
             if (isKept)
                 compactor.Watch(acquired.Lease!, record.Outcome, ttl);
             else

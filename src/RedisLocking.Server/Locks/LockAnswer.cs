@@ -22,12 +22,20 @@ internal sealed record LockAnswer(
 {
     public static LockAnswer From(LockInfo info) => new(
         info.Name.Value,
-        info.Type switch { LockType.ReadWrite => "readWrite", LockType.Semaphore => "semaphore", LockType.Election => "election", _ => "mutex" },
+        FormatType(info.Type),
         HolderAnswer.From(info.Holders),
         info.HolderCount,
         info.Waiters,
         [.. info.Queue.Select(waiter => new WaiterAnswer(waiter.Owner, waiter.Machine, waiter.ProcessId, ModeText.Format(waiter.Mode), waiter.Since))],
         info.Permits);
+
+    private static string FormatType(LockType type) => type switch
+    {
+        LockType.ReadWrite => "readWrite",
+        LockType.Semaphore => "semaphore",
+        LockType.Election => "election",
+        _ => "mutex",
+    };
 }
 
 /// <summary>A holder of a lock. None of these values gives access to the lease.</summary>

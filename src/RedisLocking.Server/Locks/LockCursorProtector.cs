@@ -14,8 +14,10 @@ namespace RedisLocking.Server.Locks;
 /// </summary>
 internal sealed class LockCursorProtector(StoreKind store)
 {
+    private const int KeyLength = 64;
+
     // In-memory locks don't outlive the process, so the encryption key doesn't have to either.
-    private readonly RecordKey _key = new(RandomNumberGenerator.GetHexString(64));
+    private readonly RecordKey _key = new(RandomNumberGenerator.GetHexString(KeyLength));
 
     public string? Protect(string? cursor, ClaimsPrincipal caller)
     {

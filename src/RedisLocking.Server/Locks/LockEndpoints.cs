@@ -53,8 +53,9 @@ internal static class LockEndpoints
     {
         if (!context.User.CanAccess(requested.Name.Value))
             return ServiceProblems.NameNotAllowed();
-        var request = await JsonRequestBody.ReadAsync(context, LocksJson.Default.AcquireRequest, ExpectedBody) ?? AcquireRequest.Default;
-        return await acquiring.ServeAsync(context, requested.Name, AcquireParameters.From(request, options.Value.MaxWait));
+        var request = await JsonRequestBody.ReadAsync(context, LocksJson.Default.AcquireRequest, ExpectedBody);
+        var parameters = AcquireParameters.From(request ?? AcquireRequest.Default, options.Value.MaxWait);
+        return await acquiring.ServeAsync(context, requested.Name, parameters);
     }
 
     private static Task<IResult> WithdrawAsync(HttpContext context, IdempotentAcquireHandler acquires)
@@ -72,7 +73,10 @@ internal static class LockEndpoints
         try
         {
             var page = await administration.ListAsync(prefix ?? "", cursors.Unprotect(cursor, context.User), size, context.RequestAborted);
-            var visible = page.Locks.Where(info => context.User.CanAccess(info.Name.Value)).Select(requests.IncludeLocalWaiters).Select(LockAnswer.From);
+            var visible = page.Locks
+                .Where(info => context.User.CanAccess(info.Name.Value))
+                .Select(requests.IncludeLocalWaiters)
+                .Select(LockAnswer.From);
             return TypedResults.Ok(new LockPageAnswer([.. visible], cursors.Protect(page.Next, context.User)));
         }
         catch (ArgumentException)
@@ -85,9 +89,10 @@ internal static class LockEndpoints
     {
         if (!context.User.CanAccess(requested.Name.Value))
             return ServiceProblems.NameNotAllowed();
-        return await administration.FindAsync(requested.Name, context.RequestAborted) is { } found
-            ? TypedResults.Ok(LockAnswer.From(requests.IncludeLocalWaiters(found)))
-            : ServiceProblems.NotHeld();
+        var found = await administration.FindAsync(requested.Name, context.RequestAborted);
+        if (found is null)
+            return ServiceProblems.NotHeld();
+        return TypedResults.Ok(LockAnswer.From(requests.IncludeLocalWaiters(found)));
     }
 
     private static async Task<IResult> ForceReleaseAsync(HttpContext context, RequestedLock requested, ForcedReleases releases, string? lease = null)

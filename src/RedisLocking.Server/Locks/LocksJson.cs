@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary>The JSON types for locks. Duplicate properties in a request are rejected.</summary>
+/// <summary>Provides the JSON serialization metadata for locks. Duplicate properties in a request are rejected.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, AllowDuplicateProperties = false, NumberHandling = JsonNumberHandling.Strict)]
 [JsonSerializable(typeof(AcquireRequest))]
 [JsonSerializable(typeof(LockAnswer))]

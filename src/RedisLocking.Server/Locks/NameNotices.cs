@@ -47,8 +47,10 @@ internal sealed class NameNotices(ILogger<NameNotices> logger)
             return "leading or trailing white space";
         if (name.Any(IsInvisible))
             return "control characters or zero-width characters";
-        return name.Any(character => character is >= '\u0300' and <= '\u036F') ? "combining accents, as in macOS file names" : null;
+        return name.Any(IsCombiningAccent) ? "combining accents, as in macOS file names" : null;
     }
+
+    private static bool IsCombiningAccent(char character) => character is >= '\u0300' and <= '\u036F';
 
     private static bool IsInvisible(char character) => char.GetUnicodeCategory(character) is UnicodeCategory.Control or UnicodeCategory.Format;
 

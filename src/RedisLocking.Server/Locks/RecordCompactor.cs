@@ -39,8 +39,9 @@ internal sealed class RecordCompactor(IIdempotencyRecords records, ILockProvider
         using var timer = new PeriodicTimer(Interval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
-            foreach (var due in _byLeaseId.Where(pair => GetAge(pair.Value) >= pair.Value.NextCheckAge).Chunk(MaxConcurrentCalls))
-                await Task.WhenAll(due.Select(pair => CompactIfEndedAsync(pair.Key, pair.Value, isReleased: false, stoppingToken)));
+            var dueLeases = _byLeaseId.Where(pair => GetAge(pair.Value) >= pair.Value.NextCheckAge);
+            foreach (var batch in dueLeases.Chunk(MaxConcurrentCalls))
+                await Task.WhenAll(batch.Select(pair => CompactIfEndedAsync(pair.Key, pair.Value, isReleased: false, stoppingToken)));
         }
     }
 
@@ -53,16 +54,22 @@ internal sealed class RecordCompactor(IIdempotencyRecords records, ILockProvider
             if (age >= watched.Ttl)
             {
                 _byLeaseId.TryRemove(leaseId, out _);
+                return;
             }
-            else if (isReleased || await locks.Attach(watched.Handle).CheckAsync(cancellationToken) is null)
+
+            if (!isReleased)
             {
-                // Write the mark first, so that a duplicate request always finds the mark or the record.
-                var remaining = watched.Ttl - age;
-                await records.MarkAsync(
-                    watched.Outcome.Key, remaining < RecordTimes.Retention ? remaining : RecordTimes.Retention, cancellationToken);
-                await records.ShortenAsync(watched.Outcome, RecordTimes.Overlap, cancellationToken);
-                _byLeaseId.TryRemove(leaseId, out _);
+                var remainingLeaseTime = await locks.Attach(watched.Handle).CheckAsync(cancellationToken);
+                if (remainingLeaseTime is not null)
+                    return;
             }
+
+            // Write the mark first, so that a duplicate request always finds the mark or the record.
+            var remaining = watched.Ttl - age;
+            var markTtl = remaining < RecordTimes.Retention ? remaining : RecordTimes.Retention;
+            await records.MarkAsync(watched.Outcome.Key, markTtl, cancellationToken);
+            await records.ShortenAsync(watched.Outcome, RecordTimes.Overlap, cancellationToken);
+            _byLeaseId.TryRemove(leaseId, out _);
         }
         catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is LockUnavailableException or ObjectDisposedException)
         {

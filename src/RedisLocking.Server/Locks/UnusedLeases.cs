@@ -37,7 +37,8 @@ internal sealed class UnusedLeases(ILockProvider locks, Cleanups cleanups, LockE
             var hasMinHold = HandleText.Read(handle) is not [{ MinHold: null }];
             if (hasMinHold)
             {
-                await LockLease.ReleaseUnusedAsync(await lease.HoldAsync());
+                var heldLease = await lease.HoldAsync();
+                await LockLease.ReleaseUnusedAsync(heldLease);
             }
             else
             {

@@ -20,11 +20,14 @@ internal static class WaitEndpoints
     private static async Task<IResult> ListAsync(HttpContext context, WaitSurvey survey, string? prefix = null)
     {
         var waits = await survey.ReadAsync(context.RequestAborted);
-        var visible = waits.Where(wait => wait.Name.Value.StartsWith(prefix ?? "", StringComparison.Ordinal) && context.User.CanAccess(wait.Name.Value));
-        return TypedResults.Ok(new WaitsAnswer([.. visible.Select(wait => Describe(wait, context.User))]));
+        var visible = waits
+            .Where(wait => wait.Name.Value.StartsWith(prefix ?? "", StringComparison.Ordinal))
+            .Where(wait => context.User.CanAccess(wait.Name.Value))
+            .Select(wait => CreateResponse(wait, context.User));
+        return TypedResults.Ok(new WaitsAnswer([.. visible]));
     }
 
-    private static WaitAnswer Describe(LockWait wait, ClaimsPrincipal caller) => new(
+    private static WaitAnswer CreateResponse(LockWait wait, ClaimsPrincipal caller) => new(
         wait.Name.Value,
         [.. wait.Holds.Select(name => name.Value).Where(caller.CanAccess)],
         wait.Owner,

@@ -23,8 +23,13 @@ internal sealed record IndexedLock(string Name, string Holder, DateTimeOffset Si
         [] => "",
         [{ Machine: null } holder] => holder.Owner ?? "",
         [{ Owner: null } holder] => holder.Machine ?? "",
-        _ => string.Join('\n', holders.SelectMany(holder => new[] { holder.Owner, holder.Machine }).OfType<string>().Distinct(StringComparer.Ordinal)),
+        _ => string.Join('\n', GetOwnersAndMachines(holders)),
     };
+
+    private static IEnumerable<string> GetOwnersAndMachines(IReadOnlyList<LockHolder> holders) => holders
+        .SelectMany(holder => new[] { holder.Owner, holder.Machine })
+        .OfType<string>()
+        .Distinct(StringComparer.Ordinal);
 }
 
 /// <summary>Represents the locks whose names have the same prefix.</summary>

@@ -10,13 +10,20 @@ internal sealed class LockGroups(int start)
 
     public void Add(IndexedLock entry)
     {
-        ref var sum = ref CollectionsMarshal.GetValueRefOrAddDefault(_groups.GetAlternateLookup<ReadOnlySpan<char>>(), GetGroupPrefix(entry.Name), out _);
-        sum = (sum.Locks + 1, sum.Waiters + entry.Waiters);
+        var groupsByPrefix = _groups.GetAlternateLookup<ReadOnlySpan<char>>();
+        ref var totals = ref CollectionsMarshal.GetValueRefOrAddDefault(groupsByPrefix, GetGroupPrefix(entry.Name), out _);
+        totals.Locks++;
+        totals.Waiters += entry.Waiters;
     }
 
     /// <summary>Returns the top groups, ordered by the number of waiters and then by the number of locks.</summary>
     public IReadOnlyList<LockGroup> GetTop(int maxCount) =>
-        [.. _groups.Select(pair => new LockGroup(pair.Key, pair.Value.Locks, pair.Value.Waiters)).Order(Comparer<LockGroup>.Create(Compare)).Take(maxCount)];
+    [
+        .. _groups
+            .Select(pair => new LockGroup(pair.Key, pair.Value.Locks, pair.Value.Waiters))
+            .Order(Comparer<LockGroup>.Create(Compare))
+            .Take(maxCount),
+    ];
 
     // A name without a separator forms a separate group.
     private ReadOnlySpan<char> GetGroupPrefix(string name)

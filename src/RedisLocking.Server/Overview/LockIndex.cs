@@ -124,7 +124,8 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
                 top.EnqueueDequeue(entry, entry);
         }
 
-        return new FoundLocks(count, waiters, [.. top.UnorderedItems.Select(item => item.Element).Order(order)], groups.GetTop(maxCount));
+        var firstLocks = top.UnorderedItems.Select(item => item.Element).Order(order);
+        return new FoundLocks(count, waiters, [.. firstLocks], groups.GetTop(maxCount));
     }
 
     private IndexedLock CreateEntry(LockEvent acquisition, IndexedLock? previous)

@@ -25,14 +25,19 @@ internal sealed class LockOverview(ILockAdministration administration, LockSurve
     {
         var reads = locks.Select(entry => administration.FindAsync(entry.Name, cancellationToken).AsTask()).ToList();
         await ((Task)Task.WhenAll(reads)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (reads.Count > 0 && reads.TrueForAll(read => !read.IsCompletedSuccessfully))
-            await reads[0];
+        var haveAllFailed = reads.Count > 0 && reads.TrueForAll(read => !read.IsCompletedSuccessfully);
+        if (haveAllFailed)
+            await reads[0]; // Rethrows the exception of the first read.
 
         // A lock that can't be read, for example because another program wrote to its key, must not hide the others.
         var held = new List<LockInfo>();
         foreach (var (entry, read) in locks.Zip(reads))
         {
-            if (read.IsCompletedSuccessfully && await read is { } info)
+            LockInfo? info = null;
+            if (read.IsCompletedSuccessfully)
+                info = await read;
+
+            if (info is not null)
                 held.Add(requests.IncludeLocalWaiters(info));
             else
                 index.Remove(entry.Name);

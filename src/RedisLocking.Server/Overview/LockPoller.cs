@@ -17,7 +17,8 @@ internal sealed class LockPoller(LockSurvey survey, EventFeed feed, TimeProvider
         DateTimeOffset? lastPoll = null;
         do
         {
-            if (!feed.HasListeners && time.GetUtcNow() - lastPoll < IdleInterval)
+            var isDue = feed.HasListeners || lastPoll is null || time.GetUtcNow() - lastPoll >= IdleInterval;
+            if (!isDue)
                 continue;
             await PollAsync(stoppingToken);
             lastPoll = time.GetUtcNow();

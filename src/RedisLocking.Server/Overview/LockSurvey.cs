@@ -86,7 +86,7 @@ internal sealed class LockSurvey : IDisposable
             if (count == MaxLocksForEvents + 1)
             {
                 StopReportingEvents(firstLocks);
-                firstLocks.ForEach(_index.Update);
+                UpdateIndex(firstLocks);
             }
 
             if (!_index.IsInUse || count > LockIndex.MaxLocks)
@@ -98,7 +98,7 @@ internal sealed class LockSurvey : IDisposable
         {
             _hasTooManyLocks = false;
             _events.ApplyPoll(firstLocks, startedAt, _time.GetUtcNow());
-            firstLocks.ForEach(_index.Update); // Update the index last, because the events contain less information about a lock.
+            UpdateIndex(firstLocks); // Update the index last, because the events contain less information about a lock.
         }
 
         if (_index.IsInUse)
@@ -120,12 +120,18 @@ internal sealed class LockSurvey : IDisposable
         string? cursor = null;
         do
         {
-            var page = await list("", cursor, ILockAdministration.MaxPageSize, _disposed.Token);
+            var page = await list(string.Empty, cursor, ILockAdministration.MaxPageSize, _disposed.Token);
             foreach (var info in page.Locks)
                 yield return _requests.IncludeLocalWaiters(info);
             cursor = page.Next;
         }
         while (cursor is not null);
+    }
+
+    private void UpdateIndex(List<LockInfo> locks)
+    {
+        foreach (var info in locks)
+            _index.Update(info);
     }
 
     private void StopReportingEvents(List<LockInfo> firstLocks)

@@ -16,7 +16,11 @@ internal static class NameOrder
             int difference;
             if (char.IsAsciiDigit(left[0]) && char.IsAsciiDigit(right[0]))
             {
-                difference = CompareNumbers(TakeDigits(ref left), TakeDigits(ref right));
+                var leftDigits = GetLeadingDigits(left);
+                var rightDigits = GetLeadingDigits(right);
+                difference = CompareNumbers(leftDigits, rightDigits);
+                left = left[leftDigits.Length..];
+                right = right[rightDigits.Length..];
             }
             else
             {
@@ -39,11 +43,9 @@ internal static class NameOrder
         return x.Length != y.Length ? x.Length - y.Length : x.SequenceCompareTo(y);
     }
 
-    private static ReadOnlySpan<char> TakeDigits(ref ReadOnlySpan<char> text)
+    private static ReadOnlySpan<char> GetLeadingDigits(ReadOnlySpan<char> text)
     {
         var end = text.IndexOfAnyExceptInRange('0', '9');
-        var digits = end < 0 ? text : text[..end];
-        text = text[digits.Length..];
-        return digits;
+        return end < 0 ? text : text[..end];
     }
 }

@@ -9,7 +9,7 @@ internal sealed class WaitSurvey
     private volatile IReadOnlyList<LockWait> _waits = [];
 
     public WaitSurvey(ILockAdministration administration, TimeProvider time) =>
-        _reads = new SharedWork(async () => _waits = await administration.ListWaitsAsync(CancellationToken.None), MinReadInterval, time);
+        _reads = new SharedWork(() => RefreshAsync(administration), MinReadInterval, time);
 
     /// <summary>Returns the waits, from a recent or a new read.</summary>
     /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
@@ -18,4 +18,6 @@ internal sealed class WaitSurvey
         await _reads.EnsureFreshAsync().WaitAsync(cancellationToken);
         return _waits;
     }
+
+    private async Task RefreshAsync(ILockAdministration administration) => _waits = await administration.ListWaitsAsync(CancellationToken.None);
 }

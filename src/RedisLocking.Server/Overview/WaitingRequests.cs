@@ -44,7 +44,12 @@ internal sealed class WaitingRequests(StoreKind store)
     {
         while (_counts.TryGetValue(key, out var count))
         {
-            var isUpdated = count > 1 ? _counts.TryUpdate(key, count - 1, count) : _counts.TryRemove(KeyValuePair.Create(key, count));
+            bool isUpdated;
+            if (count > 1)
+                isUpdated = _counts.TryUpdate(key, count - 1, count);
+            else
+                isUpdated = _counts.TryRemove(KeyValuePair.Create(key, count));
+
             if (isUpdated)
                 return;
         }

@@ -22,7 +22,7 @@ internal sealed class LockReserve(
     private const int Shares = 16;
     private const long MaxShareBytes = 4 * 1024 * 1024;
 
-    // The index can exceed the limit by one eighth, because an operator must list the values to find the ones to delete.
+    // The index of the keys can exceed the limit by one eighth, because an operator must list the values to find the ones to delete.
     private const int IndexHeadroomDivisor = 8;
 
     private static readonly TimeSpan MaxReadingAge = TimeSpan.FromSeconds(1);
@@ -101,14 +101,16 @@ internal sealed class LockReserve(
         var number = Interlocked.Increment(ref _readingCount);
         var startedAt = time.GetTimestamp();
         var pendingBytes = Interlocked.Read(ref _pendingBytes);
-        _lastReading = new Reading(number, startedAt, await read(cancellationToken));
+        var servers = await read(cancellationToken);
+        _lastReading = new Reading(number, startedAt, servers);
         _unmeasuredBytes = pendingBytes;
     }
 
     private long? GetAvailableBytes(ServerMemory server, bool isIndex)
     {
         var maxBytes = limit.GetBytes(server);
-        return maxBytes + (isIndex ? maxBytes / IndexHeadroomDivisor : 0) - server.Used;
+        var headroom = isIndex ? maxBytes / IndexHeadroomDivisor : 0;
+        return maxBytes + headroom - server.Used;
     }
 
     private Admission Admit(long bytes)

@@ -37,7 +37,8 @@ internal sealed partial class MemoryLimit
         if (!parts["unit"].Success)
             return number is >= 1 and <= 99 ? new MemoryLimit(number, isPercent: true) : null;
         var power = 1 + "kmg".IndexOf(parts["unit"].Value, StringComparison.OrdinalIgnoreCase);
-        var bytes = number * (decimal)Math.Pow(parts["binary"].Success ? 1024 : 1000, power);
+        var unitBase = parts["binary"].Success ? 1024 : 1000;
+        var bytes = number * (decimal)Math.Pow(unitBase, power);
         return bytes >= MinBytes ? new MemoryLimit(bytes, isPercent: false) : null;
     }
 

@@ -25,8 +25,11 @@ internal static class HealthCommand
     /// <summary>Returns the URL of the health check on this machine, without TLS if possible.</summary>
     public static Uri GetHealthUri(IConfiguration configuration)
     {
-        var addresses = ListenAddresses.Read(configuration).Select(BindingAddress.Parse).Where(address => !address.IsUnixPipe && !address.IsNamedPipe)
-            .DefaultIfEmpty(BindingAddress.Parse(DefaultAddress)).ToList();
+        var addresses = ListenAddresses.Read(configuration)
+            .Select(BindingAddress.Parse)
+            .Where(address => !address.IsUnixPipe && !address.IsNamedPipe)
+            .DefaultIfEmpty(BindingAddress.Parse(DefaultAddress))
+            .ToList();
         var address = addresses.Find(address => address.Scheme == Uri.UriSchemeHttp) ?? addresses[0];
         var host = address.Host is "*" or "+" or "0.0.0.0" or "[::]" ? "localhost" : address.Host;
         return new Uri($"{address.Scheme}://{host}:{address.Port}/healthz");

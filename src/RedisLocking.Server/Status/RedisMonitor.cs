@@ -35,7 +35,8 @@ internal sealed class RedisMonitor : BackgroundService
         var meter = meters.Create(ServiceMetrics.MeterName);
         _gauges =
         [
-            meter.CreateObservableGauge<int>("redislocking.service.redis.up", () => _up, description: "1 if Redis can renew a lease, and otherwise 0."),
+            meter.CreateObservableGauge<int>(
+                "redislocking.service.redis.up", () => _up, description: "1 if Redis can renew a lease, and otherwise 0."),
             meter.CreateObservableGauge(
                 "redislocking.service.redis.memory.used",
                 () => MeasureEachServer(server => server.Used),
@@ -64,10 +65,10 @@ internal sealed class RedisMonitor : BackgroundService
 
     private async Task MeasureAsync(CancellationToken stoppingToken)
     {
-        var fault = _health.FindFaultAsync();
+        var healthCheck = _health.FindFaultAsync();
         _servers = await _memory.ReadAsync(stoppingToken);
-        var isUp = await fault.WaitAsync(stoppingToken) is null;
-        _up = [new(isUp ? 1 : 0)];
+        var fault = await healthCheck.WaitAsync(stoppingToken);
+        _up = [new(fault is null ? 1 : 0)];
         if (_limit is null || _servers.Count == 0)
             return;
         var warning = _servers.Select(_limit.FindWarning).FirstOrDefault(reason => reason is not null);

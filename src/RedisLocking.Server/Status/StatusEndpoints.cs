@@ -34,8 +34,12 @@ internal static class StatusEndpoints
     {
         string[] GetClaimValues(string type) => [.. context.User.Claims.Where(claim => claim.Type == type).Select(claim => claim.Value)];
         var isResponding = await health.IsRespondingAsync(context.RequestAborted);
-        var eviction = isResponding ? await ProviderFeatures.From(locks).GetWarningAsync(context.RequestAborted) : null;
-        var warnings = $"{eviction} {context.RequestServices.GetService<RedisMonitor>()?.Warning}".Trim();
+        string? providerWarning = null;
+        if (isResponding)
+            providerWarning = await ProviderFeatures.From(locks).GetWarningAsync(context.RequestAborted);
+
+        var memoryLimitWarning = context.RequestServices.GetService<RedisMonitor>()?.Warning;
+        var warnings = $"{providerWarning} {memoryLimitWarning}".Trim();
         var caller = new CallerAnswer(context.User.Identity?.Name ?? "", GetClaimValues(CallerClaims.Scope), GetClaimValues(CallerClaims.Prefix));
         return TypedResults.Ok(new ServiceAnswer(Version, store.IsRedis ? "redis" : "memory", Environment.MachineName, caller, environment.IsDevelopment())
         {

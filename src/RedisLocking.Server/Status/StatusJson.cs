@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Status;
 
-/// <summary>The JSON types for the description of the service.</summary>
+/// <summary>Provides the JSON serialization metadata for the description of the service.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(ServiceAnswer))]
 internal sealed partial class StatusJson : JsonSerializerContext;

@@ -24,12 +24,13 @@ internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHea
         return fault is null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy($"The store cannot renew a lease: {fault}");
     }
 
-    /// <summary>Returns whether the check succeeds within a second.</summary>
+    /// <summary>Determines whether the check succeeds within a second.</summary>
     public async Task<bool> IsRespondingAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return await FindFaultAsync().WaitAsync(CheckPeriod, time, cancellationToken) is null;
+            var fault = await FindFaultAsync().WaitAsync(CheckPeriod, time, cancellationToken);
+            return fault is null;
         }
         catch (TimeoutException)
         {

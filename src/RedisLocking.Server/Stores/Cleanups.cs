@@ -30,7 +30,8 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
     /// <param name="step">The step, which must be idempotent.</param>
     public async Task RunForRecordAsync(string description, TimeSpan ttl, Func<Task> step)
     {
-        if (!await TryAsync(step))
+        var succeeded = await TryAsync(step);
+        if (!succeeded)
             Schedule(_records, key: new object(), description, ttl, step);
     }
 
@@ -38,7 +39,8 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
     /// <inheritdoc cref="RetryForLease" path="/param"/>
     public async Task RunForLeaseAsync(object key, string description, TimeSpan ttl, Func<Task> step)
     {
-        if (!await TryAsync(step))
+        var succeeded = await TryAsync(step);
+        if (!succeeded)
             RetryForLease(key, description, ttl, step);
     }
 
@@ -125,12 +127,15 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
     {
         var startedAt = time.GetTimestamp();
         var stopped = _stopped.Token;
-        while (time.GetElapsedTime(startedAt) is var elapsed && elapsed < ttl)
+        for (var elapsed = time.GetElapsedTime(startedAt); elapsed < ttl; elapsed = time.GetElapsedTime(startedAt))
         {
-            await Task.Delay(elapsed < ShortOutage ? ShortRetryDelay : LongRetryDelay, time, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var delay = elapsed < ShortOutage ? ShortRetryDelay : LongRetryDelay;
+            await Task.Delay(delay, time, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stopped.IsCancellationRequested)
                 return;
-            if (await TryAsync(step))
+
+            var succeeded = await TryAsync(step);
+            if (succeeded)
             {
                 _logger.CleanupDone(description);
                 return;

@@ -11,22 +11,31 @@ internal sealed class RedisMemory(StoreConnection connection)
     /// <summary>Returns the memory usage of each primary that replies in time.</summary>
     public async Task<IReadOnlyList<ServerMemory>> ReadAsync(CancellationToken cancellationToken)
     {
-        var (primaries, _) = await connection.TryQueryAsync(
-            async () => ClientView.GetPrimaries(await connection.OpenAsync(cancellationToken)).ToList(), cancellationToken);
+        var (primaries, _) = await connection.TryQueryAsync(() => GetPrimariesAsync(cancellationToken), cancellationToken);
         var servers = await Task.WhenAll((primaries ?? []).Select(server => ReadAsync(server, cancellationToken)));
         cancellationToken.ThrowIfCancellationRequested();
         return [.. servers.OfType<ServerMemory>()];
     }
 
+    private async Task<List<IServer>> GetPrimariesAsync(CancellationToken cancellationToken)
+    {
+        var redis = await connection.OpenAsync(cancellationToken);
+        return [.. ClientView.GetPrimaries(redis)];
+    }
+
     private async Task<ServerMemory?> ReadAsync(IServer server, CancellationToken cancellationToken)
     {
         var (info, failure) = await connection.TryQueryAsync(() => server.InfoRawAsync("memory"), cancellationToken);
-        if (failure is not (null or RedisCommandException) && !ServerErrors.IsRejectedCommand(failure.Message))
+
+        // If INFO isn't allowed, the server is still available, and is returned with an unknown memory usage.
+        var isUnavailable = failure is not (null or RedisCommandException) && !ServerErrors.IsRejectedCommand(failure.Message);
+        if (isUnavailable)
             return null;
 
         // Redis excludes its replication and AOF buffers when it compares the usage with maxmemory.
         var used = ReadNumber("used_memory") - (ReadNumber("mem_not_counted_for_evict") ?? 0);
-        return new ServerMemory(EndPointText.Format(server.EndPoint), used, ReadNumber("maxmemory") is > 0 and var max ? max : null);
+        var max = ReadNumber("maxmemory");
+        return new ServerMemory(EndPointText.Format(server.EndPoint), used, max > 0 ? max : null);
 
         long? ReadNumber(string field) => long.TryParse(ServerQuery.GetField(info, field), CultureInfo.InvariantCulture, out var number) ? number : null;
     }

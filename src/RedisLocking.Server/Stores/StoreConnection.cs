@@ -58,7 +58,7 @@ internal sealed class StoreConnection : IHasConnections, IAsyncDisposable
     public Task<IConnectionMultiplexer> OpenAsync(CancellationToken cancellationToken) =>
         _connection.OpenAsync().WaitAsync(_deadline, _time, cancellationToken);
 
-    /// <summary>Returns whether an exception means that the call to Redis failed, or that there is no primary.</summary>
+    /// <summary>Determines whether an exception means that the call to Redis failed, or that there is no primary.</summary>
     public static bool IsUnavailable(Exception failure) => failure is StoreFailure or RedisException or TimeoutException or NoPrimaryException;
 
     /// <summary>Runs a call to Redis.</summary>

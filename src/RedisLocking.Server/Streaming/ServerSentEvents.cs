@@ -19,7 +19,7 @@ internal static class ServerSentEvents
     /// <summary>The interval of the heartbeat comments, which keep proxies from closing an idle stream.</summary>
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(15);
 
-    /// <summary>Returns whether the request accepts an event stream.</summary>
+    /// <summary>Determines whether the request accepts an event stream.</summary>
     public static bool IsRequested(HttpRequest request) =>
         request.GetTypedHeaders().Accept.Any(accepted => accepted.Quality != 0 && accepted.MediaType.Equals(ContentType, StringComparison.OrdinalIgnoreCase));
 
@@ -59,9 +59,12 @@ internal static class ServerSentEvents
                 // Flush only when no event is ready, so that available events are sent together.
                 if (!moveNext.IsCompleted)
                     await response.Body.FlushAsync(cancellationToken);
-                if (await Task.WhenAny(moveNext, nextHeartbeat) == moveNext)
+
+                var completed = await Task.WhenAny(moveNext, nextHeartbeat);
+                if (completed == moveNext)
                 {
-                    if (!await moveNext)
+                    var hasNext = await moveNext;
+                    if (!hasNext)
                         return;
                     await WriteAsync(response, enumerator.Current, time, cancellationToken);
                     moveNext = enumerator.MoveNextAsync().AsTask();

@@ -22,8 +22,9 @@ internal sealed class Metric
     public Metric(Instrument instrument, MetricType type, IReadOnlyList<double>? advisedBounds)
     {
         _type = type;
-        Bounds = type is MetricType.Histogram ? advisedBounds ?? DefaultBounds : null;
-        Name = PrometheusName.From(instrument, type is MetricType.Counter or MetricType.ObservedCounter);
+        if (type is MetricType.Histogram)
+            Bounds = advisedBounds ?? DefaultBounds;
+        Name = PrometheusName.From(instrument, isCounter: type is MetricType.Counter or MetricType.ObservedCounter);
         Description = instrument.Description ?? "";
     }
 
@@ -79,7 +80,8 @@ internal sealed class Metric
                 }
             }
 
-            _series.ForEach(series => series.IsMeasured = false);
+            foreach (var series in _series)
+                series.IsMeasured = false;
         }
     }
 
@@ -87,7 +89,10 @@ internal sealed class Metric
     public void Read(Action<MetricSeries> action)
     {
         lock (_gate)
-            _series.ForEach(action);
+        {
+            foreach (var series in _series)
+                action(series);
+        }
     }
 
     private MetricSeries GetOrAdd(ReadOnlySpan<KeyValuePair<string, object?>> tags)
@@ -109,7 +114,11 @@ internal sealed class Metric
         }
 
         if (_series.Count >= MaxSeries)
-            return _overflow ??= Add(Overflow);
+        {
+            _overflow ??= Add(Overflow);
+            return _overflow;
+        }
+
         _byHash[code] = bucket;
         var added = Add(tags.ToArray());
         bucket.Add(added);

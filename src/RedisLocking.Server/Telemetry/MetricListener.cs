@@ -16,9 +16,13 @@ internal sealed class MetricListener : IDisposable
         var meterNames = meters.ToHashSet(StringComparer.Ordinal);
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            var isOwnMeter = instrument.Meter.Scope == factory || instrument.Meter.Name == MeteredSources.Runtime;
-            if (meterNames.Contains(instrument.Meter.Name) && isOwnMeter && GetMetricType(instrument) is { } type)
-                listener.EnableMeasurementEvents(instrument, _metrics.GetOrAdd(instrument, new Metric(instrument, type, GetBounds(instrument))));
+            var isApplicationOrRuntimeMeter = instrument.Meter.Scope == factory || instrument.Meter.Name == MeteredSources.Runtime;
+            var isCollected = meterNames.Contains(instrument.Meter.Name) && isApplicationOrRuntimeMeter;
+            if (!isCollected || GetMetricType(instrument) is not { } type)
+                return;
+
+            var metric = _metrics.GetOrAdd(instrument, new Metric(instrument, type, GetBounds(instrument)));
+            listener.EnableMeasurementEvents(instrument, metric);
         };
         Listen<byte>();
         Listen<short>();

@@ -27,9 +27,9 @@ internal static class MetricsPort
         var name = $"{Section}:{Port}";
         if (configuration[name]?.Trim() is not { Length: > 0 } text)
             return null;
-        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and <= 65_535
-            ? port
-            : throw new OptionsValidationException(name, typeof(MetricsPort), [$"{name} must be from 1 to 65535, or not set; it is '{text}'."]);
+        if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and <= IPEndPoint.MaxPort)
+            return port;
+        throw new OptionsValidationException(name, typeof(MetricsPort), [$"{name} must be from 1 to 65535, or not set; it is '{text}'."]);
     }
 
     /// <summary>Adds the port to the configured addresses. Calling Kestrel's <c>Listen</c> would replace them.</summary>
@@ -54,10 +54,13 @@ internal static class MetricsPort
         app.Services.GetRequiredService<MetricListener>();
     }
 
-    /// <summary>Returns whether the metrics port listens on all addresses by default, although the service listens only on specific ones.</summary>
+    /// <summary>Determines whether the metrics port listens on all addresses by default, although the service listens only on specific ones.</summary>
     public static bool IsWiderThanService(IConfiguration configuration, int port) =>
         FindHost(configuration) is null
-        && ListenAddresses.Read(configuration).Select(BindingAddress.Parse).Where(address => address.Port != port).All(IsSpecificAddress);
+        && ListenAddresses.Read(configuration)
+            .Select(BindingAddress.Parse)
+            .Where(address => address.Port != port)
+            .All(IsSpecificAddress);
 
     // For any host name other than localhost, Kestrel listens on all addresses.
     private static bool IsSpecificAddress(BindingAddress address) =>
@@ -71,14 +74,22 @@ internal static class MetricsPort
     private static string? FindHost(IConfiguration configuration)
     {
         var name = $"{Section}:{Address}";
-        return configuration[name]?.Trim().ToLowerInvariant() switch
+        var text = configuration[name]?.Trim().ToLowerInvariant();
+        if (string.IsNullOrEmpty(text))
+            return null;
+        if (text is "*" or "localhost")
+            return text;
+
+        // TryParse also accepts an IPv6 address with a port, and abbreviated IPv4 addresses such as 127.1. Both are rejected.
+        if (IPAddress.TryParse(text, out var ip))
         {
-            null or "" => null,
-            ("*" or "localhost") and var host => host,
-            var text when IPAddress.TryParse(text, out var ip) && ip.AddressFamily == AddressFamily.InterNetworkV6 && !text.Contains("]:") => $"[{ip}]",
-            var text when IPAddress.TryParse(text, out var ip) && ip.ToString() == text => text,
-            var text => throw new OptionsValidationException(name, typeof(MetricsPort), [$"{name} must be an IP address, localhost or *; it is '{text}'."]),
-        };
+            if (ip.AddressFamily == AddressFamily.InterNetworkV6 && !text.Contains("]:"))
+                return $"[{ip}]";
+            if (ip.ToString() == text)
+                return text;
+        }
+
+        throw new OptionsValidationException(name, typeof(MetricsPort), [$"{name} must be an IP address, localhost or *; it is '{text}'."]);
     }
 
     private static Task HandleScrapeAsync(HttpContext context)

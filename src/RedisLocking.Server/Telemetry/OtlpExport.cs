@@ -29,7 +29,9 @@ internal static class OtlpExport
         {
             telemetry.WithTracing(provider => provider
                 .AddAspNetCoreInstrumentation(requests => requests.Filter = IsClientRequest)
-                .AddSource(MeteredSources.Activities).AddProcessor(new SecretPaths()).AddOtlpExporter(traces.Configure));
+                .AddSource(MeteredSources.Activities)
+                .AddProcessor(new SecretPaths())
+                .AddOtlpExporter(traces.Configure));
         }
     }
 

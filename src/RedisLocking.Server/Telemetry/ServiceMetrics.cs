@@ -25,9 +25,10 @@ internal sealed class ServiceMetrics
             "{request}",
             "Requests that failed with 503 because Redis did not respond or rejected a command.");
         meter.CreateObservableGauge(
-            "redislocking.service.keys_file.wrong", () => keys.Error is null
-                ? 0
-                : 1, "{file}", "1 while the API key file is invalid and the previous keys remain in use.");
+            "redislocking.service.keys_file.wrong",
+            () => keys.Error is null ? 0 : 1,
+            "{file}",
+            "1 while the API key file is invalid and the previous keys remain in use.");
         meter.CreateObservableGauge(
             "redislocking.service.uptime",
             () => time.GetElapsedTime(started).TotalSeconds,
