@@ -26,7 +26,10 @@ internal sealed class AcquireCommand
         try
         {
             await TtlValidator.ValidateAsync(backend, request, clock).ConfigureAwait(false);
-            var lease = await backend.AcquireAsync(request, interruption.Token).ConfigureAwait(false) ?? throw Conflicts.CreateException(request);
+            var lease = await backend.AcquireAsync(request, interruption.Token).ConfigureAwait(false);
+            if (lease is null)
+                throw Conflicts.CreateException(request);
+
             var result = new LeaseGranted(lease.Handle, lease.Name.Value, lease.Token, lease.Ttl.TotalSeconds);
             report.WriteResult(result, CommandJson.Default.LeaseGranted, () => lease.Handle);
             return ExitCodes.Success;

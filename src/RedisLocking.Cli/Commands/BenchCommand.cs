@@ -1,7 +1,6 @@
 using System.CommandLine;
 using RedisLocking.Cli.Measuring;
 using RedisLocking.Cli.Output;
-using Spectre.Console;
 
 namespace RedisLocking.Cli.Commands;
 
@@ -33,9 +32,7 @@ internal sealed class BenchCommand
         using var interruption = new Interruption();
         try
         {
-            var measurement = report.IsInteractive
-                ? await AnsiConsole.Status().StartAsync("measuring…", _ => bench.MeasureAsync(duration, interruption.Token)).ConfigureAwait(false)
-                : await bench.MeasureAsync(duration, interruption.Token).ConfigureAwait(false);
+            var measurement = await report.RunWithStatusAsync("measuring…", () => bench.MeasureAsync(duration, interruption.Token)).ConfigureAwait(false);
             report.WriteResult(measurement, MeasurementJson.Default.Measurement, () => measurement.Text);
             return ExitCodes.Success;
         }

@@ -27,16 +27,28 @@ internal sealed class BreakCommand
                 $"break force-releases lock '{name}', although its holder might still be working. Without a terminal, confirm with --yes.");
         }
 
-        if (await backend.FindLockAsync(name, CancellationToken.None).ConfigureAwait(false) is not { Holders: [var first, ..] } current)
+        var current = await backend.FindLockAsync(name, CancellationToken.None).ConfigureAwait(false);
+        if (current is not { Holders: [var first, ..] })
             throw CreateNotHeldException(name);
-        if (!skipPrompt && !Confirm(name, current, report))
-            return ExitCodes.Success;
+        if (!skipPrompt)
+        {
+            var isConfirmed = Confirm(name, current, report);
+            if (!isConfirmed)
+                return ExitCodes.Success;
+        }
 
         // The user confirmed the release for the holders that were shown. With --yes, it applies to any holder.
         var result = await backend.BreakAsync(name, first.LeaseId, CancellationToken.None).ConfigureAwait(false);
-        if (result is null && !skipPrompt)
-            throw CreateHolderChangedException(name);
-        result ??= await backend.BreakAsync(name, leaseId: null, CancellationToken.None).ConfigureAwait(false) ?? throw CreateNotHeldException(name);
+        if (result is null)
+        {
+            if (!skipPrompt)
+                throw CreateHolderChangedException(name);
+
+            result = await backend.BreakAsync(name, leaseId: null, CancellationToken.None).ConfigureAwait(false);
+            if (result is null)
+                throw CreateNotHeldException(name);
+        }
+
         report.WriteResult(
             result,
             CommandJson.Default.BreakResult,

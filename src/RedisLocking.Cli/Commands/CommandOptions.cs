@@ -37,9 +37,9 @@ internal sealed class CommandOptions(string example)
     [UnsupportedOSPlatform("windows")]
     public RunRequest Read(ParseResult parsed, Func<ParseResult, LockRequest> readLock)
     {
-        var commandLine = GetCommandLine(parsed) is { Length: > 0 } given
-            ? given
-            : throw CommandException.Usage($"{parsed.CommandResult.Command.Name} needs a command after --, as in: {example}");
+        var commandLine = GetCommandLine(parsed);
+        if (commandLine.Length == 0)
+            throw CommandException.Usage($"{parsed.CommandResult.Command.Name} needs a command after --, as in: {example}");
         var request = readLock(parsed);
         var grace = HoldOptions.GetDuration(parsed, _grace, LeaseTimes.DefaultGrace(request.Ttl));
         if (grace > LeaseTimes.MaxGrace(request.Ttl))

@@ -16,6 +16,8 @@ internal sealed class Connection
     private const string RedisSetting = "--redis (or REDISLOCK_REDIS, or ConnectionStrings__Redis)";
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MinTimeout = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Option<string> _redis = new("--redis")
     {
@@ -88,9 +90,10 @@ internal sealed class Connection
                 $"{parsed.CommandResult.Command.Name} is for a Redis server, and not for a lock service. Specify the service's Redis server with --redis.");
         }
 
+        var connectionString = redis ?? GetVariable("ConnectionStrings__Redis");
         return new RedisLockOptions
         {
-            ConnectionString = ValidateConnectionString(redis ?? GetVariable("ConnectionStrings__Redis") ?? DefaultRedis),
+            ConnectionString = ValidateConnectionString(connectionString ?? DefaultRedis),
             PasswordFile = GetPasswordPath(parsed),
             KeyPrefix = GetValue(parsed, _prefix, "REDISLOCK_PREFIX") ?? new RedisLockOptions().KeyPrefix,
             OperationDeadline = GetTimeout(parsed),
@@ -163,8 +166,11 @@ internal sealed class Connection
             return DefaultTimeout;
 
         var timeout = DurationSetting.Parse(text);
-        var isValid = timeout.IsExplicit && timeout.Value >= TimeSpan.FromMilliseconds(10) && timeout.Value <= TimeSpan.FromMinutes(1);
-        return isValid ? timeout.Value : throw CommandException.Usage($"--timeout (or REDISLOCK_TIMEOUT) is 10ms to 1m; {SettingValue.Display(text)} is not.");
+        var isValid = timeout.IsExplicit && timeout.Value >= MinTimeout && timeout.Value <= MaxTimeout;
+        if (!isValid)
+            throw CommandException.Usage($"--timeout (or REDISLOCK_TIMEOUT) is 10ms to 1m; {SettingValue.Display(text)} is not.");
+
+        return timeout.Value;
     }
 
     private static Uri ParseServerAddress(string server) =>

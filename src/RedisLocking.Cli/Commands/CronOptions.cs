@@ -65,9 +65,10 @@ internal sealed class CronOptions
         var application = parsed.GetValue(_application);
         if (parsed.GetValue(_cron) is not { } cron)
         {
-            return (zone, attempts, application) is (null, null, null)
-                ? null
-                : throw CommandException.Usage("--application, --time-zone and --attempts require --cron.");
+            if (zone is not null || attempts is not null || application is not null)
+                throw CommandException.Usage("--application, --time-zone and --attempts require --cron.");
+
+            return null;
         }
 
         if (attempts < 1)
@@ -81,9 +82,12 @@ internal sealed class CronOptions
     // The arguments can contain a secret, so only a short hash is stored. The directory is included, because "./cleanup.sh" depends on it.
     private static string GetDefaultApplication(IReadOnlyList<string> command)
     {
-        var digest = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', command.Append(GetWorkingDirectory()))));
+        const int HashBytes = 3;
+
+        var identity = string.Join('\0', command.Append(GetWorkingDirectory()));
+        var digest = SHA256.HashData(Encoding.UTF8.GetBytes(identity));
         var programName = Path.GetFileName(command is [var program, ..] ? program : "");
-        return $"{JobSchedulers.Sanitize(programName)} #{Convert.ToHexStringLower(digest, 0, 3)}";
+        return $"{JobSchedulers.Sanitize(programName)} #{Convert.ToHexStringLower(digest, 0, HashBytes)}";
     }
 
     private static string GetWorkingDirectory()

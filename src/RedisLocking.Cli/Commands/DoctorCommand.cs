@@ -32,9 +32,7 @@ internal sealed class DoctorCommand
             using var interruption = new Interruption();
             try
             {
-                var diagnosis = report.IsInteractive
-                    ? await AnsiConsole.Status().StartAsync("examining…", _ => examination.RunAsync(interruption.Token))
-                    : await examination.RunAsync(interruption.Token);
+                var diagnosis = await report.RunWithStatusAsync("examining…", () => examination.RunAsync(interruption.Token));
                 Show(diagnosis, report);
                 if (interruption.Token.IsCancellationRequested)
                     return interruption.ExitCode;

@@ -29,9 +29,10 @@ internal sealed class HoldOptions
     public (TimeSpan Ttl, string Owner) Read(ParseResult parsed)
     {
         var ttl = GetDuration(parsed, _ttl, LeaseOptions.DefaultTtl);
-        return ttl >= LeaseOptions.MinTtl && ttl <= LeaseOptions.MaxTtl
-            ? (ttl, parsed.GetValue(_owner) ?? GetDefaultOwner())
-            : throw CommandException.Usage($"--ttl is 100ms to 24h; '{parsed.GetValue(_ttl)}' is not.");
+        if (ttl < LeaseOptions.MinTtl || ttl > LeaseOptions.MaxTtl)
+            throw CommandException.Usage($"--ttl is 100ms to 24h; '{parsed.GetValue(_ttl)}' is not.");
+
+        return (ttl, parsed.GetValue(_owner) ?? GetDefaultOwner());
     }
 
     /// <summary>Returns the duration that the option specifies, or <paramref name="defaultValue"/> if the option is missing.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Processes;
@@ -54,8 +55,8 @@ internal sealed class Interruption : IDisposable
     [UnsupportedOSPlatform("windows")]
     private Signals RegisterSignals() => Signals.Listen(Signals.Terminating, Interrupt);
 
-    private System.Runtime.InteropServices.PosixSignalRegistration RegisterCancelKey() =>
-        System.Runtime.InteropServices.PosixSignalRegistration.Create(System.Runtime.InteropServices.PosixSignal.SIGINT, context =>
+    private PosixSignalRegistration RegisterCancelKey() =>
+        PosixSignalRegistration.Create(PosixSignal.SIGINT, context =>
         {
             context.Cancel = true;
             Interrupt(SigInt);

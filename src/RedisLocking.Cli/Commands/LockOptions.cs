@@ -55,9 +55,11 @@ internal sealed class LockOptions
         var wait = parsed.GetValue(_wait) == Forever ? Timeout.InfiniteTimeSpan : HoldOptions.GetDuration(parsed, _wait, defaultWait);
         var (kind, permits) = ReadKind(parsed);
         var minHold = HoldOptions.GetDuration(parsed, _minHold, TimeSpan.Zero);
-        return minHold <= LeaseOptions.MaxTtl
-            ? new LockRequest(new LockName(parsed.GetRequiredValue(_key)), ttl, wait, owner, kind, permits) { MinHold = minHold }
-            : throw CommandException.Usage($"--min-hold must be at most 24h, but is '{parsed.GetValue(_minHold)}'.");
+        if (minHold > LeaseOptions.MaxTtl)
+            throw CommandException.Usage($"--min-hold must be at most 24h, but is '{parsed.GetValue(_minHold)}'.");
+
+        var name = new LockName(parsed.GetRequiredValue(_key));
+        return new LockRequest(name, ttl, wait, owner, kind, permits) { MinHold = minHold };
     }
 
     private (RequestKind Kind, int Permits) ReadKind(ParseResult parsed) => (parsed.GetValue(_mode), parsed.GetValue(_permits)) switch

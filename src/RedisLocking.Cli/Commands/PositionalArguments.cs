@@ -14,11 +14,16 @@ internal static class PositionalArguments
     /// <summary>Returns the error message for a misplaced argument, or null if there is none.</summary>
     public static string? FindMisplaced(ParseResult parsed, IReadOnlyList<string> arguments)
     {
-        var words = parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(result => result.Tokens).Select(token => token.Value).ToList();
+        var words = parsed.CommandResult.Children
+            .OfType<ArgumentResult>()
+            .SelectMany(result => result.Tokens)
+            .Select(token => token.Value)
+            .ToList();
         var separator = arguments.ToList().IndexOf(Separator);
         var countAfterSeparator = separator < 0 ? 0 : arguments.Count - separator - 1;
         var beforeSeparator = words.Take(words.Count - countAfterSeparator).ToList();
-        if (beforeSeparator is [var first, ..] && !first.StartsWith('-') && parsed.CommandResult.Command.Name is RunCommand.Name or ElectCommand.Name)
+        var runsCommand = parsed.CommandResult.Command.Name is RunCommand.Name or ElectCommand.Name;
+        if (runsCommand && beforeSeparator is [var first, ..] && !first.StartsWith('-'))
             return $"'{first}' is not an option. Write the command after --.";
         return beforeSeparator.Find(word => word.StartsWith('-') && word is not ("-" or Separator)) is { } option
             ? $"There is no option '{option}'. If it is not an option, write it after --."

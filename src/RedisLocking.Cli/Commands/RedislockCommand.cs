@@ -29,14 +29,20 @@ internal static class RedislockCommand
         var host = new CommandHost(clock);
         var parsed = Create(host).Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Errors is [var error, ..])
-            return host.CreateReport(parsed).Fail(Failure.From(CommandException.Usage($"{error.Message} See '{GetHelpCommand(parsed.CommandResult)}'.")));
+            return FailWithUsage(host, parsed, error.Message);
 
         if (PositionalArguments.FindMisplaced(parsed, arguments) is { } misplaced)
-            return host.CreateReport(parsed).Fail(Failure.From(CommandException.Usage($"{misplaced} See '{GetHelpCommand(parsed.CommandResult)}'.")));
+            return FailWithUsage(host, parsed, misplaced);
 
         // The commands handle signals themselves: run and elect forward them, and the others shut down gracefully.
         var configuration = new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false };
         return await parsed.InvokeAsync(configuration).ConfigureAwait(false);
+    }
+
+    private static int FailWithUsage(CommandHost host, ParseResult parsed, string message)
+    {
+        var error = CommandException.Usage($"{message} See '{GetHelpCommand(parsed.CommandResult)}'.");
+        return host.CreateReport(parsed).Fail(Failure.From(error));
     }
 
     private static string GetHelpCommand(CommandResult result) =>

@@ -21,7 +21,7 @@ internal sealed class ReleaseCommand
         var wasHeld = await backend.ReleaseAsync(handle, CancellationToken.None).ConfigureAwait(false);
         if (!wasHeld)
             throw CommandException.Lost("the lease had already expired, been released, or been force-released. Another caller might have held the lock since.");
-        report.WriteResult(new LeaseReleased(true), CommandJson.Default.LeaseReleased, () => "released");
+        report.WriteResult(new LeaseReleased(Released: true), CommandJson.Default.LeaseReleased, () => "released");
         return ExitCodes.Success;
     }
 }

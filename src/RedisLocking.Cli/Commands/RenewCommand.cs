@@ -20,7 +20,10 @@ internal sealed class RenewCommand
     private static async Task<int> RenewAsync(string handle, ILockBackend backend, Report report)
     {
         var isRenewed = await backend.RenewAsync(handle, CancellationToken.None).ConfigureAwait(false);
-        var lease = isRenewed ? await backend.FindAsync(handle, CancellationToken.None).ConfigureAwait(false) : null;
+        LeaseView? lease = null;
+        if (isRenewed)
+            lease = await backend.FindAsync(handle, CancellationToken.None).ConfigureAwait(false);
+
         if (lease is null)
             throw CommandException.Lost("the lease is no longer valid. It expired, was released, or was force-released. Another caller might hold the lock.");
         report.WriteResult(

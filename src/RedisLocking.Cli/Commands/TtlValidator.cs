@@ -10,6 +10,9 @@ internal static class TtlValidator
     private const int MinRoundTrips = 3;
     private const int SampleCount = 5;
 
+    // The first call opens the connection, and the second triggers JIT compilation.
+    private const int WarmUpCount = 2;
+
     // Longer TTLs aren't checked. If three round trips take this long, an operation is about to exceed its default timeout anyway.
     private static readonly TimeSpan MinUncheckedTtl = TimeSpan.FromSeconds(5);
 
@@ -42,13 +45,12 @@ internal static class TtlValidator
 
     private static async Task<TimeSpan> MeasureAsync(ILockBackend backend, LockName name, TimeProvider clock)
     {
-        // Discard two warm-up calls. The first opens the connection, and the second triggers JIT compilation.
         var times = new List<TimeSpan>();
-        for (var call = -2; call < SampleCount; call++)
+        for (var call = 0; call < WarmUpCount + SampleCount; call++)
         {
             var startedAt = clock.GetTimestamp();
             await backend.FindLockAsync(name, CancellationToken.None).ConfigureAwait(false);
-            if (call >= 0)
+            if (call >= WarmUpCount)
                 times.Add(clock.GetElapsedTime(startedAt));
         }
 

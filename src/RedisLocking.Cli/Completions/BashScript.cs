@@ -49,7 +49,8 @@ internal static class BashScript
         $"        {pattern}) COMPREPLY=($(compgen -W \"{string.Join(' ', words)}\" -- \"$word\"));{suffix} ;;";
 
     private static IEnumerable<Option> OptionsWithValues(RootCommand root) =>
-        root.Options.Concat(root.Subcommands.SelectMany(command => command.Options))
+        root.Options
+            .Concat(root.Subcommands.SelectMany(command => command.Options))
             .Where(option => option.Arity.MinimumNumberOfValues > 0)
             .DistinctBy(option => option.Name, StringComparer.Ordinal);
 

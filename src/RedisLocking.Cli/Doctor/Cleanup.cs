@@ -70,16 +70,26 @@ internal sealed class Cleanup(DoctorClient client, Sandbox sandbox)
     // Send one command for each key, because the keys are in different hash slots.
     private async Task DeleteAsync(IEnumerable<string> keys, bool wereFound)
     {
-        var remaining = await Task.WhenAll(keys.Select(async key => await RemainsAfterDeleteAsync(key, wereFound) ? key : null));
+        var remaining = await Task.WhenAll(keys.Select(async key =>
+        {
+            var remains = await RemainsAfterDeleteAsync(key, wereFound);
+            return remains ? key : null;
+        }));
         _remaining.UnionWith(remaining.OfType<string>());
     }
 
-    // Returns false if the key is gone. A key from a scan is known to exist. Any other might not, for example if the user can't access its prefix.
+    /// <summary>Tries to delete a key, and returns true if the key is known to remain.</summary>
     private async Task<bool> RemainsAfterDeleteAsync(RedisKey key, bool wasFound)
     {
         var deleteReply = await client.TryExecuteAsync("DEL", key);
         if (deleteReply is not null)
             return false;
-        return wasFound || (await client.TryExecuteAsync("EXISTS", key) is { } exists && (bool)exists);
+
+        // A key that a scan found exists. Any other key might never have been written, for example if the user can't access its prefix.
+        if (wasFound)
+            return true;
+
+        var existsReply = await client.TryExecuteAsync("EXISTS", key);
+        return existsReply is not null && (bool)existsReply;
     }
 }

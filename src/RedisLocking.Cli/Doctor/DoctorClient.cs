@@ -57,9 +57,8 @@ internal sealed class DoctorClient : IAsyncDisposable
         {
             var ping = PingAsync();
             await Task.WhenAny(ping, connection.OpenAsync());
-            var reason = connection.Current?.GetServers().Any(server => server.ServerType == ServerType.Sentinel) == true
-                ? "the server is a Sentinel, so add serviceName=… to the connection string"
-                : connection.Diagnosis;
+            var isSentinel = connection.Current?.GetServers().Any(server => server.ServerType == ServerType.Sentinel) == true;
+            var reason = isSentinel ? "the server is a Sentinel, so add serviceName=… to the connection string" : connection.Diagnosis;
             if (reason is not null)
                 throw new StoreFailure(reason, mayHaveRun: false, innerException: null);
 
@@ -67,7 +66,7 @@ internal sealed class DoctorClient : IAsyncDisposable
             {
                 return await ping;
             }
-            catch (StoreFailure failure) when (!failure.IsPermanent && !ConnectionRules.AreMissing(failure.Message) && _runner.Clock.Now < endOfAttempt)
+            catch (StoreFailure failure) when (IsTransient(failure) && _runner.Clock.Now < endOfAttempt)
             {
                 await Task.Delay(RetryDelay, Clock);
             }
@@ -124,7 +123,8 @@ internal sealed class DoctorClient : IAsyncDisposable
     public async IAsyncEnumerable<IReadOnlySet<string>> ScanAsync(string pattern, int pageSize)
     {
         var scan = new KeyScan(_runner, Timeout);
-        for (var cursor = ScanCursor.First; cursor is not null;)
+        var cursor = ScanCursor.First;
+        while (cursor is not null)
         {
             var page = await scan.GetPageAsync(pattern, cursor, pageSize);
             yield return page.Keys;
@@ -156,6 +156,8 @@ internal sealed class DoctorClient : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _runner.Connection.DisposeAsync();
 
-    /// <summary>Returns whether the server replied with an error, or the connection string disables the command.</summary>
+    /// <summary>Determines whether the server replied with an error, or the connection string disables the command.</summary>
     public static bool IsRejection(Exception error) => error is RedisServerException or RedisCommandException;
+
+    private static bool IsTransient(StoreFailure failure) => !failure.IsPermanent && !ConnectionRules.AreMissing(failure.Message);
 }

@@ -31,10 +31,12 @@ internal sealed class Examination : IAsyncDisposable
         try
         {
             var survey = await Topology.DiscoverAsync(_client).WaitAsync(cancellationToken);
+            var serversVerdict = TopologyCheck.Check(survey);
+            var sentinelsVerdict = await SentinelCheck.CheckAsync(_client, survey).WaitAsync(cancellationToken);
             List<Check> checks =
             [
-                TopologyCheck.Check(survey).ToCheck("servers"),
-                (await SentinelCheck.CheckAsync(_client, survey).WaitAsync(cancellationToken)).ToCheck("sentinels"),
+                serversVerdict.ToCheck("servers"),
+                sentinelsVerdict.ToCheck("sentinels"),
                 CheckEach(survey.Responding, EvictionPolicyCheck.Check).ToCheck("eviction"),
                 CheckEach(survey.Responding, MemoryCheck.Check).ToCheck("memory"),
                 CheckEach(survey.Responding, PersistenceCheck.Check).ToCheck("persistence"),
@@ -44,8 +46,11 @@ internal sealed class Examination : IAsyncDisposable
             ];
             try
             {
-                checks.Add((await new PermissionCheck(_client, _sandbox, survey).CheckAsync(cancellationToken)).ToCheck("rights"));
-                checks.AddRange(await new Features(_sandbox, _client, survey.Primaries, cancellationToken).TryAllAsync());
+                var permissionsVerdict = await new PermissionCheck(_client, _sandbox, survey).CheckAsync(cancellationToken);
+                checks.Add(permissionsVerdict.ToCheck("rights"));
+
+                var featureChecks = await new Features(_sandbox, _client, survey.Primaries, cancellationToken).TryAllAsync();
+                checks.AddRange(featureChecks);
             }
             finally
             {

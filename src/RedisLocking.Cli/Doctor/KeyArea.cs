@@ -17,7 +17,8 @@ internal sealed class KeyArea
         KeyRule = $"~{KeySpace.EscapeGlob(userPrefix)}:*";
         ChannelRule = $"&{KeySpace.EscapeGlob(userPrefix)}:{channels}:*";
         var hasValidLength = userPrefix.Length > 0 && Prefix.Length <= MaxPrefixLength;
-        if (!hasValidLength || userPrefix.Any(character => character is '{' or '}' || char.IsControl(character)))
+        var hasInvalidCharacter = userPrefix.Any(character => character is '{' or '}' || char.IsControl(character));
+        if (!hasValidLength || hasInvalidCharacter)
         {
             var maxLength = MaxPrefixLength - Prefix.Length + userPrefix.Length;
             throw CommandException.Usage($"for doctor, {option} must have 1 to {maxLength} characters, without braces or control characters.");

@@ -67,6 +67,7 @@ internal sealed class Sandbox : IAsyncDisposable
         return Track(new RedisLockProvider(options, Clock) { SpreadsHoldOff = false });
     }
 
+    /// <summary>Adds the keys of a lock to <see cref="KnownKeys"/>, and returns the name of the lock.</summary>
     public LockName Lock(string name)
     {
         var keys = Keys.ForLock(name);
@@ -80,6 +81,7 @@ internal sealed class Sandbox : IAsyncDisposable
     /// <summary>Returns the name of a lock that is stored on the given primary.</summary>
     public LockName LockOn(Node primary) => Lock(GetHashTag(primary));
 
+    /// <summary>Adds the keys of a store entry to <see cref="KnownKeys"/>, and returns <paramref name="key"/>.</summary>
     public string Entry(string key)
     {
         var entry = $"{StoreArea.Prefix}:{{{Partition}}}:{key}";
@@ -87,6 +89,7 @@ internal sealed class Sandbox : IAsyncDisposable
         return key;
     }
 
+    /// <summary>Adds the key of a sequence to <see cref="KnownKeys"/>, and returns <paramref name="name"/>.</summary>
     public string Sequence(string name)
     {
         _keys.Add($"{StoreArea.Prefix}:sequence:{{{name}}}");

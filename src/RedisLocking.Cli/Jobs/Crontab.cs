@@ -67,11 +67,16 @@ internal sealed class Crontab
     /// <exception cref="CommandException">No occurrence is due.</exception>
     public Occurrence GetOccurrence(DateTimeOffset now)
     {
-        var due = FindDue(now) ?? FindRepeated(now) ?? throw CommandException.Usage(string.Create(
-            CultureInfo.InvariantCulture,
-            $"'{_expression}' in the time zone {_zone} is not due: it is {now:u}, and the next occurrence is at {GetNextAfter(now):u}. "
-            + $"A start can be up to {MaxEarlyStart.TotalMinutes} minutes early or {MaxLateStart.TotalMinutes} minutes late. "
-            + $"Set --cron and --time-zone to the schedule and time zone of the scheduler, or omit them to run the command now."));
+        var found = FindDue(now) ?? FindRepeated(now);
+        if (found is not { } due)
+        {
+            throw CommandException.Usage(string.Create(
+                CultureInfo.InvariantCulture,
+                $"'{_expression}' in the time zone {_zone} is not due: it is {now:u}, and the next occurrence is at {GetNextAfter(now):u}. "
+                + $"A start can be up to {MaxEarlyStart.TotalMinutes} minutes early or {MaxLateStart.TotalMinutes} minutes late. "
+                + $"Set --cron and --time-zone to the schedule and time zone of the scheduler, or omit them to run the command now."));
+        }
+
         return new Occurrence(due, GetNextAfter(due) - due);
     }
 

@@ -18,6 +18,13 @@ internal sealed class LeaseRenewal(ILockBackend backend, AcquiredLease lease, Le
 
     private (long Timestamp, DateTimeOffset WallClock) _ttlStart = (lease.TtlStart, clock.GetUtcNow() - clock.GetElapsedTime(lease.TtlStart));
 
+    private enum RenewalResult
+    {
+        Renewed,
+        Lost,
+        TimedOut,
+    }
+
     /// <summary>Renews the lease until it's lost or about to be lost. Returns null if canceled, because an exception would delay the release.</summary>
     public async Task<LeaseLoss?> RenewUntilLostAsync(CancellationToken cancellationToken)
     {
@@ -34,9 +41,10 @@ internal sealed class LeaseRenewal(ILockBackend backend, AcquiredLease lease, Le
             var sentAt = (clock.GetTimestamp(), clock.GetUtcNow());
             try
             {
-                if (await RenewInTimeAsync(cancellationToken).ConfigureAwait(false) is not { } renewed)
+                var result = await RenewInTimeAsync(cancellationToken).ConfigureAwait(false);
+                if (result == RenewalResult.TimedOut)
                     continue;
-                if (!renewed)
+                if (result == RenewalResult.Lost)
                     return new LeaseLoss("it was taken away, or its TTL has passed", times.Grace);
                 _ttlStart = sentAt;
                 next = times.RenewAt;
@@ -53,9 +61,8 @@ internal sealed class LeaseRenewal(ILockBackend backend, AcquiredLease lease, Le
         }
     }
 
-    /// <summary>Gets the time since the TTL was last set.</summary>
-    public TimeSpan Elapsed =>
-        TimeSpan.FromTicks(Math.Max(clock.GetElapsedTime(_ttlStart.Timestamp).Ticks, (clock.GetUtcNow() - _ttlStart.WallClock).Ticks));
+    /// <summary>Gets the time since the TTL was last set, by the monotonic clock or the wall clock, whichever has advanced further.</summary>
+    public TimeSpan Elapsed => Durations.Max(clock.GetElapsedTime(_ttlStart.Timestamp), clock.GetUtcNow() - _ttlStart.WallClock);
 
     /// <summary>
     /// Waits until <see cref="Elapsed"/> reaches <paramref name="dueTime"/>. Returns false if canceled, or if the command must be stopped first.
@@ -77,27 +84,28 @@ internal sealed class LeaseRenewal(ILockBackend backend, AcquiredLease lease, Le
 
     private TimeSpan GetDelay(TimeSpan dueTime, TimeSpan elapsed)
     {
-        var remaining = (dueTime < times.TerminateAt ? dueTime : times.TerminateAt) - elapsed;
+        var remaining = Durations.Min(dueTime, times.TerminateAt) - elapsed;
 
         // Timers have a resolution of one millisecond. A delay that is rounded down to 0 would cause a busy loop.
         return TimeSpan.FromTicks(Math.Clamp(remaining.Ticks, TimeSpan.TicksPerMillisecond, MaxDelay.Ticks));
     }
 
-    /// <summary>Renews the lease and returns whether it's still valid. Returns null if there is no reply before the command must be stopped.</summary>
-    private async Task<bool?> RenewInTimeAsync(CancellationToken cancellationToken)
+    /// <summary>Renews the lease. The renewal times out if there is no reply before the command must be stopped.</summary>
+    private async Task<RenewalResult> RenewInTimeAsync(CancellationToken cancellationToken)
     {
         var remaining = times.TerminateAt - Elapsed;
         if (remaining <= TimeSpan.Zero)
-            return null;
+            return RenewalResult.TimedOut;
 
         var renewal = backend.RenewAsync(lease.Handle, cancellationToken);
         try
         {
-            return await renewal.WaitAsync(remaining, clock, cancellationToken).ConfigureAwait(false);
+            var isRenewed = await renewal.WaitAsync(remaining, clock, cancellationToken).ConfigureAwait(false);
+            return isRenewed ? RenewalResult.Renewed : RenewalResult.Lost;
         }
         catch (TimeoutException)
         {
-            return null;
+            return RenewalResult.TimedOut;
         }
         finally
         {

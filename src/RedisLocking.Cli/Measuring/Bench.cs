@@ -15,9 +15,12 @@ internal sealed class Bench(ILockBackend first, ILockBackend second, TimeProvide
 
     private readonly string _name = $"redislock bench {Guid.NewGuid():N}";
 
-    public async Task<Measurement> MeasureAsync(TimeSpan duration, CancellationToken cancellationToken) => Measurement.Create(
-        await MeasureRoundTripsAsync(duration / 2, cancellationToken).ConfigureAwait(false),
-        await MeasureHandoffsAsync(duration / 2, cancellationToken).ConfigureAwait(false));
+    public async Task<Measurement> MeasureAsync(TimeSpan duration, CancellationToken cancellationToken)
+    {
+        var roundTrips = await MeasureRoundTripsAsync(duration / 2, cancellationToken).ConfigureAwait(false);
+        var handoffs = await MeasureHandoffsAsync(duration / 2, cancellationToken).ConfigureAwait(false);
+        return Measurement.Create(roundTrips, handoffs);
+    }
 
     private async Task<List<TimeSpan>> MeasureRoundTripsAsync(TimeSpan duration, CancellationToken cancellationToken)
     {
@@ -27,7 +30,8 @@ internal sealed class Bench(ILockBackend first, ILockBackend second, TimeProvide
             return await RepeatAsync(duration, async () =>
             {
                 var sent = clock.GetTimestamp();
-                if (!await first.RenewAsync(lease.Handle, cancellationToken).ConfigureAwait(false))
+                var isRenewed = await first.RenewAsync(lease.Handle, cancellationToken).ConfigureAwait(false);
+                if (!isRenewed)
                     throw CreateLostException();
                 return clock.GetElapsedTime(sent);
             }).ConfigureAwait(false);
@@ -48,8 +52,7 @@ internal sealed class Bench(ILockBackend first, ILockBackend second, TimeProvide
             return await RepeatAsync(duration, async () =>
             {
                 var waiting = AcquireAsync(waiter, cancellationToken);
-                while ((await holder.FindLockAsync(_name, cancellationToken).ConfigureAwait(false))?.Waiters is not > 0)
-                    await Task.Delay(PollInterval, clock, cancellationToken).ConfigureAwait(false);
+                await WaitUntilQueuedAsync(holder, cancellationToken).ConfigureAwait(false);
 
                 var released = clock.GetTimestamp();
                 await holder.ReleaseAsync(held.Handle, CancellationToken.None).ConfigureAwait(false);
@@ -80,9 +83,25 @@ internal sealed class Bench(ILockBackend first, ILockBackend second, TimeProvide
         return times;
     }
 
-    private async Task<AcquiredLease> AcquireAsync(ILockBackend backend, CancellationToken cancellationToken) =>
-        await backend.AcquireAsync(new LockRequest(_name, Ttl, Ttl / 2, "redislock bench"), cancellationToken).ConfigureAwait(false)
-            ?? throw CreateLostException();
+    /// <summary>Polls the lock until it has a waiter.</summary>
+    private async Task WaitUntilQueuedAsync(ILockBackend backend, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var lockView = await backend.FindLockAsync(_name, cancellationToken).ConfigureAwait(false);
+            if (lockView is { Waiters: > 0 })
+                return;
+
+            await Task.Delay(PollInterval, clock, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<AcquiredLease> AcquireAsync(ILockBackend backend, CancellationToken cancellationToken)
+    {
+        var request = new LockRequest(_name, Ttl, Wait: Ttl / 2, Owner: "redislock bench");
+        var lease = await backend.AcquireAsync(request, cancellationToken).ConfigureAwait(false);
+        return lease ?? throw CreateLostException();
+    }
 
     private static CommandException CreateLostException() => CommandException.Lost("the lock of the benchmark was lost.");
 }

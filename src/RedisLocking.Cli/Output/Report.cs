@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Spectre.Console;
 
 namespace RedisLocking.Cli.Output;
 
@@ -18,6 +19,10 @@ internal sealed class Report(bool json, TextWriter output, TextWriter error)
     public bool IsInteractive => !json && !Console.IsOutputRedirected;
 
     public TextWriter Output => output;
+
+    /// <summary>Runs an operation. On a terminal, a spinner with the given status is shown until the operation completes.</summary>
+    public Task<T> RunWithStatusAsync<T>(string status, Func<Task<T>> operation) =>
+        IsInteractive ? AnsiConsole.Status().StartAsync(status, _ => operation()) : operation();
 
     /// <summary>Writes a result: the value as JSON, or the text.</summary>
     public void WriteResult<T>(T value, JsonTypeInfo<T> type, Func<string> text) => output.WriteLine(json ? Serialize(value, type) : text());

@@ -22,7 +22,7 @@ internal sealed class ChildProcess
     public Task<int> Exited { get; }
 
     /// <summary>Gets a value indicating whether any process in the group is still running, such as a child that the command left behind.</summary>
-    public bool IsGroupAlive => Posix.SendSignal(-Id, 0) == 0;
+    public bool IsGroupAlive => Posix.SendSignal(-Id, signal: 0) == 0;
 
     /// <summary>Starts the command with the environment of redislock plus the given variables, and registers it with the watchdog.</summary>
     /// <exception cref="CommandException">The command couldn't be started. The exit code is 126 or 127.</exception>
@@ -36,18 +36,20 @@ internal sealed class ChildProcess
         // Run a script without a #! line in the shell, as execvp does.
         if (error == Posix.ExecFormatError)
             (pid, error, exited) = spawn.Start("/bin/sh", [.. OriginalBytes.Encode(["sh", command.Path]), .. arguments.Skip(1)], environment);
-        if (error == 0)
-            watchdog.Guard(pid);
-        return error switch
+        if (error == Posix.NoSuchFile)
         {
-            0 => new ChildProcess(pid, exited),
-            Posix.NoSuchFile =>
-                throw new CommandException(
-                    ExitCodes.NotFound, "not-found", $"'{command.Path}' could not be started: the file, or the interpreter in its first line, does not exist."),
-            _ =>
-                throw new CommandException(
-                    ExitCodes.NotExecutable, "not-executable", $"'{command.Path}' could not be started: {Marshal.GetPInvokeErrorMessage(error)}."),
-        };
+            throw new CommandException(
+                ExitCodes.NotFound, "not-found", $"'{command.Path}' could not be started: the file, or the interpreter in its first line, does not exist.");
+        }
+
+        if (error != 0)
+        {
+            throw new CommandException(
+                ExitCodes.NotExecutable, "not-executable", $"'{command.Path}' could not be started: {Marshal.GetPInvokeErrorMessage(error)}.");
+        }
+
+        watchdog.Guard(pid);
+        return new ChildProcess(pid, exited);
     }
 
     /// <summary>Sends a signal to the process group. It has no effect if the group has exited, because its ID isn't reused that soon.</summary>

@@ -43,7 +43,7 @@ internal static class ChildReaper
     {
         while (true)
         {
-            var (pid, status) = Wait(0);
+            var (pid, status) = Wait(options: 0);
             lock (Gate)
             {
                 if (pid < 0)

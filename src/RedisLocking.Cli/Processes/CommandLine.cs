@@ -11,7 +11,7 @@ internal sealed record CommandLine(string Path, IReadOnlyList<string> Arguments)
 {
     private const string DefaultPath = "/usr/local/bin:/usr/bin:/bin";
 
-    /// <summary>Resolves the executable like a shell. Call it before the lock is acquired.</summary>
+    /// <summary>Resolves the executable like a shell, so that a missing command can be reported before the lock is acquired.</summary>
     /// <exception cref="CommandException">The file does not exist (127) or is not executable (126).</exception>
     public static CommandLine Find(IReadOnlyList<string> arguments)
     {

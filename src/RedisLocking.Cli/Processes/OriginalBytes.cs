@@ -13,13 +13,17 @@ internal static class OriginalBytes
     public static List<byte[]> GetArguments(IReadOnlyList<string> arguments)
     {
         var bytes = Encode(arguments);
-        if (HasReplacement(arguments) && Read("/proc/self/cmdline") is { } originals && originals.Count >= arguments.Count)
+        if (!HasReplacement(arguments))
+            return bytes;
+
+        var originals = Read("/proc/self/cmdline");
+        if (originals is null || originals.Count < arguments.Count)
+            return bytes;
+
+        for (var index = 1; index <= arguments.Count; index++)
         {
-            for (var index = 1; index <= arguments.Count; index++)
-            {
-                if (HaveSameAscii(originals[^index], bytes[^index]))
-                    bytes[^index] = originals[^index];
-            }
+            if (HaveSameAscii(originals[^index], bytes[^index]))
+                bytes[^index] = originals[^index];
         }
 
         return bytes;
@@ -30,15 +34,20 @@ internal static class OriginalBytes
     public static List<byte[]> GetVariables(IReadOnlyList<string> variables)
     {
         var bytes = Encode(variables);
-        if (HasReplacement(variables) && Read("/proc/self/environ") is { } originals)
+        if (!HasReplacement(variables))
+            return bytes;
+
+        var originals = Read("/proc/self/environ");
+        if (originals is null)
+            return bytes;
+
+        for (var index = 0; index < bytes.Count; index++)
         {
-            for (var index = 0; index < bytes.Count; index++)
-            {
-                if (!variables[index].Contains('\uFFFD', StringComparison.Ordinal))
-                    continue;
-                if (originals.Find(entry => HaveSameAscii(entry, bytes[index])) is { } original)
-                    bytes[index] = original;
-            }
+            if (!variables[index].Contains('\uFFFD', StringComparison.Ordinal))
+                continue;
+
+            if (originals.Find(entry => HaveSameAscii(entry, bytes[index])) is { } original)
+                bytes[index] = original;
         }
 
         return bytes;
@@ -59,8 +68,15 @@ internal static class OriginalBytes
         // Each entry is null-terminated.
         var all = File.ReadAllBytes(file);
         List<byte[]> entries = [];
-        for (int start = 0, end; (end = Array.IndexOf(all, (byte)0, start)) >= 0; start = end + 1)
+        var start = 0;
+        var end = Array.IndexOf(all, (byte)0);
+        while (end >= 0)
+        {
             entries.Add(all[start..end]);
+            start = end + 1;
+            end = Array.IndexOf(all, (byte)0, start);
+        }
+
         return entries;
     }
 }

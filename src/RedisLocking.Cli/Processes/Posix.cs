@@ -10,12 +10,28 @@ namespace RedisLocking.Cli.Processes;
 [UnsupportedOSPlatform("windows")]
 internal static partial class Posix
 {
-    public const int Hup = 1, Int = 2, Quit = 3, Kill = 9, Pipe = 13, Term = 15;
-    public const int NoSuchFile = 2, ExecFormatError = 8, NoAccess = 13, Interrupted = 4;
+    // The signals SIGHUP, SIGINT, SIGQUIT, SIGKILL, SIGPIPE and SIGTERM.
+    public const int Hup = 1;
+    public const int Int = 2;
+    public const int Quit = 3;
+    public const int Kill = 9;
+    public const int Pipe = 13;
+    public const int Term = 15;
+
+    // The errno values ENOENT, EINTR, ENOEXEC and EACCES.
+    public const int NoSuchFile = 2;
+    public const int Interrupted = 4;
+    public const int ExecFormatError = 8;
+    public const int NoAccess = 13;
+
+    // The mode X_OK of access().
     public const int ExecuteAccess = 1;
 
-    public const short SetSignalDefaults = 4, SetSignalMask = 8;
+    // The flags POSIX_SPAWN_SETSIGDEF and POSIX_SPAWN_SETSIGMASK.
+    public const short SetSignalDefaults = 4;
+    public const short SetSignalMask = 8;
 
+    // The signals SIGUSR1, SIGUSR2 and SIGCONT, and the flag POSIX_SPAWN_SETSID, whose values depend on the operating system.
     public static readonly int Usr1 = OperatingSystem.IsMacOS() ? 30 : 10;
     public static readonly int Usr2 = OperatingSystem.IsMacOS() ? 31 : 12;
     public static readonly int Continue = OperatingSystem.IsMacOS() ? 19 : 18;

@@ -41,7 +41,11 @@ internal sealed class Signals : IDisposable
         return listener;
     }
 
-    public void Dispose() => _registrations.ForEach(registration => registration.Dispose());
+    public void Dispose()
+    {
+        foreach (var registration in _registrations)
+            registration.Dispose();
+    }
 
     // In the SigIgn mask, bit n - 1 represents signal n. Only Linux provides the mask.
     private static HashSet<int> GetIgnored()

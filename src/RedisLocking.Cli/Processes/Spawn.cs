@@ -14,6 +14,9 @@ internal sealed class Spawn : IDisposable
     // This is larger than the structs on all supported systems. The largest is glibc's, with 336 bytes.
     private const int StructSize = 1024;
     private const int WriteOnly = 1;
+    private const int StandardInput = 0;
+    private const int StandardOutput = 1;
+    private const int StandardError = 2;
 
     private readonly nint _attributes = AllocateStruct();
     private readonly nint _actions = AllocateStruct();
@@ -49,9 +52,9 @@ internal sealed class Spawn : IDisposable
     /// <summary>Redirects the standard input of the program to the given handle, and discards its output.</summary>
     public Spawn WithInput(SafeHandle input)
     {
-        ThrowIfError(Posix.ActionsDuplicate(_actions, input, 0));
-        ThrowIfError(Posix.ActionsOpen(_actions, 1, "/dev/null", WriteOnly, 0));
-        ThrowIfError(Posix.ActionsOpen(_actions, 2, "/dev/null", WriteOnly, 0));
+        ThrowIfError(Posix.ActionsDuplicate(_actions, input, StandardInput));
+        ThrowIfError(Posix.ActionsOpen(_actions, StandardOutput, "/dev/null", WriteOnly, mode: 0));
+        ThrowIfError(Posix.ActionsOpen(_actions, StandardError, "/dev/null", WriteOnly, mode: 0));
         return this;
     }
 

@@ -35,7 +35,7 @@ internal sealed class LockEventPoller(Func<CancellationToken, IAsyncEnumerable<L
         await foreach (var lockView in list(cancellationToken).ConfigureAwait(false))
         {
             foreach (var holder in lockView.Holders)
-                leases[holder.LeaseId] = new EventView("granted", lockView.Name, holder.LeaseId, holder.Owner, Token: null, Waited: null, default);
+                leases[holder.LeaseId] = new EventView("granted", lockView.Name, holder.LeaseId, holder.Owner, Token: null, Waited: null, At: default);
         }
         return leases;
     }

@@ -26,7 +26,8 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
         {
             try
             {
-                if (await AcquireOnceAsync(request, remaining, cancellationToken).ConfigureAwait(false) is { } lease)
+                var lease = await AcquireOnceAsync(request, remaining, cancellationToken).ConfigureAwait(false);
+                if (lease is not null)
                     return lease;
             }
             catch (LockLostException) when (lostCount + 1 < MaxLostLeases)
@@ -53,9 +54,8 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
     public async Task<LeaseView?> FindAsync(string handle, CancellationToken cancellationToken)
     {
         var lease = Attach(handle);
-        return await lease.CheckAsync(cancellationToken).ConfigureAwait(false) is { } remaining
-            ? new LeaseView(lease.Name.Value, lease.Owner, lease.FencingToken.Value, remaining.TotalSeconds)
-            : null;
+        var remaining = await lease.CheckAsync(cancellationToken).ConfigureAwait(false);
+        return remaining is null ? null : new LeaseView(lease.Name.Value, lease.Owner, lease.FencingToken.Value, remaining.Value.TotalSeconds);
     }
 
     public Task<bool> ReleaseAsync(string handle, CancellationToken cancellationToken) => Attach(handle).ReleaseAsync(cancellationToken).AsTask();
@@ -75,17 +75,19 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
     public IAsyncEnumerable<EventView> WatchAsync(string prefix, TimeSpan interval, CancellationToken cancellationToken) =>
         new LockEventPoller(token => ListAsync(prefix, token), clock).WatchAsync(interval, cancellationToken);
 
-    public async Task<LockView?> FindLockAsync(LockName name, CancellationToken cancellationToken) =>
-        await _locks.Administration.FindAsync(name, cancellationToken).ConfigureAwait(false) is { } found ? ViewMapper.MapLock(found) : null;
+    public async Task<LockView?> FindLockAsync(LockName name, CancellationToken cancellationToken)
+    {
+        var info = await _locks.Administration.FindAsync(name, cancellationToken).ConfigureAwait(false);
+        return info is null ? null : ViewMapper.MapLock(info);
+    }
 
     public async Task<BreakResult?> BreakAsync(LockName name, string? leaseId, CancellationToken cancellationToken)
     {
         var breaking = leaseId is null
             ? _locks.Administration.ForceReleaseAsync(name, cancellationToken)
             : _locks.Administration.ForceReleaseFromAsync(name, leaseId, cancellationToken);
-        return await breaking.ConfigureAwait(false) is { } forced
-            ? new BreakResult(forced.Name.Value, forced.FencingToken.Value, [.. forced.Holders.Select(ViewMapper.MapHolder)])
-            : null;
+        var forced = await breaking.ConfigureAwait(false);
+        return forced is null ? null : new BreakResult(forced.Name.Value, forced.FencingToken.Value, [.. forced.Holders.Select(ViewMapper.MapHolder)]);
     }
 
     public ValueTask DisposeAsync() => _locks.DisposeAsync();
@@ -100,9 +102,12 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
             return handle is null ? null : CreateLease(request, handle, sentAt);
         }
 
-        var lease = request.Kind == RequestKind.Leader
-            ? await _locks.Election(request.Name, CreateOptions(request)).TryCampaignAsync(request.Value!, wait, cancellationToken).ConfigureAwait(false)
-            : await GetLock(request).TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
+        ILockLease? lease;
+        if (request.Kind == RequestKind.Leader)
+            lease = await _locks.Election(request.Name, CreateOptions(request)).TryCampaignAsync(request.Value!, wait, cancellationToken).ConfigureAwait(false);
+        else
+            lease = await GetLock(request).TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
+
         if (lease is null)
             return null;
         await using (lease.ConfigureAwait(false))
@@ -115,7 +120,8 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
             }
 
             sentAt = clock.GetTimestamp();
-            return CreateLease(request, await lease.DetachAsync(cancellationToken: CancellationToken.None).ConfigureAwait(false), sentAt);
+            var handle = await lease.DetachAsync(cancellationToken: CancellationToken.None).ConfigureAwait(false);
+            return CreateLease(request, handle, sentAt);
         }
     }
 

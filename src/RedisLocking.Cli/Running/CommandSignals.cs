@@ -49,7 +49,8 @@ internal sealed class CommandSignals : IDisposable
         {
             if (_child is { } child)
                 Forward(child, signal);
-            if (Signals.Terminating.Contains(signal) && (_child is null || signal != Posix.Hup))
+            var isReloadRequest = _child is not null && signal == Posix.Hup;
+            if (Signals.Terminating.Contains(signal) && !isReloadRequest)
                 StopSignal ??= signal;
         }
 
@@ -61,7 +62,9 @@ internal sealed class CommandSignals : IDisposable
 
     private void Forward(ChildProcess child, int signal)
     {
-        child.Signal(_interrupted && signal == Posix.Int ? Posix.Kill : signal);
-        _interrupted |= signal == Posix.Int;
+        var isSecondInterrupt = _interrupted && signal == Posix.Int;
+        child.Signal(isSecondInterrupt ? Posix.Kill : signal);
+        if (signal == Posix.Int)
+            _interrupted = true;
     }
 }

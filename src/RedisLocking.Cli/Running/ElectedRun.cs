@@ -29,8 +29,12 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
     {
         using var listener = Signals.Listen(Signals.Forwarded, _signals.OnReceived);
         using var leased = new LeasedCommand(backend, request, _signals, report, clock);
-        while (await CampaignAsync(leased).ConfigureAwait(false) is { } leadership)
+        while (true)
         {
+            var leadership = await CampaignAsync(leased).ConfigureAwait(false);
+            if (leadership is null)
+                break;
+
             var result = await leased.RunAsync(leadership).ConfigureAwait(false);
             if (result.Lost is null)
                 return result.ExitCode;
@@ -51,7 +55,8 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
         {
             try
             {
-                if (await leased.AcquireAsync().ConfigureAwait(false) is { } leadership)
+                var leadership = await leased.AcquireAsync().ConfigureAwait(false);
+                if (leadership is not null)
                     return leadership;
                 continue;
             }
@@ -68,7 +73,7 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
         return null;
     }
 
-    /// <summary>Returns whether a retry can succeed: the store didn't respond, or the leadership was lost before it could be used.</summary>
+    /// <summary>Determines whether a retry can succeed: the store didn't respond, or the leadership was lost before it could be used.</summary>
     private static bool IsTransient(Exception failure) =>
         failure is LockUnavailableException or LockLostException or CommandException { ExitCode: ExitCodes.Lost };
 }

@@ -19,7 +19,8 @@ internal sealed class ExclusiveRun(ILockBackend backend, RunRequest request, Rep
     {
         using var listener = Signals.Listen(Signals.Forwarded, _signals.OnReceived);
         using var leased = new LeasedCommand(backend, request, _signals, report, clock);
-        if (await leased.AcquireAsync().ConfigureAwait(false) is not { } lease)
+        var lease = await leased.AcquireAsync().ConfigureAwait(false);
+        if (lease is null)
             return _signals.StopSignal is { } signal ? ExitCodes.FromSignal(signal) : throw Conflicts.CreateException(request.Lock);
 
         var result = await leased.RunAsync(lease).ConfigureAwait(false);

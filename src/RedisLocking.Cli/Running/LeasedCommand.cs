@@ -18,6 +18,19 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
     // The watchdog that was started in advance for the next command.
     private Watchdog? _watchdog;
 
+    /// <summary>Specifies the state of a lease at the time of its release.</summary>
+    public enum LeaseState
+    {
+        /// <summary>The lease was still valid.</summary>
+        Valid,
+
+        /// <summary>The lease was no longer valid.</summary>
+        Lost,
+
+        /// <summary>The store didn't respond.</summary>
+        Unknown,
+    }
+
     public void Dispose() => _watchdog?.Dispose();
 
     /// <summary>Acquires the lock. Returns null if another caller held it for the entire wait, or if a terminating signal arrived.</summary>
@@ -30,7 +43,8 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
 
             // Start the watchdog while the request is in flight. After the acquisition, that time would delay the other waiters.
             _watchdog ??= Watchdog.Start();
-            if (await acquiring.ConfigureAwait(false) is not { } lease)
+            var lease = await acquiring.ConfigureAwait(false);
+            if (lease is null)
                 return null;
             var waited = clock.GetElapsedTime(requestedAt).TotalSeconds;
             report.WriteEvent(new RunEvent("acquired", lease.Name.Value, lease.Token, Waited: waited), static () => RunJson.Default.RunEvent);
@@ -58,10 +72,12 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
             return new RunResult(ExitCodes.Lost, CommandException.Lost(message));
         }
 
-        if (await StartAsync(lease, attempt, watchdog).ConfigureAwait(false) is not { } child)
+        var child = await StartAsync(lease, attempt, watchdog).ConfigureAwait(false);
+        if (child is null)
             return new RunResult(ExitCodes.FromSignal(signals.StopSignal!.Value));
 
-        if (await RenewWhileRunningAsync(renewal, child).ConfigureAwait(false) is { } loss)
+        var loss = await RenewWhileRunningAsync(renewal, child).ConfigureAwait(false);
+        if (loss is not null)
             return await StopAsync(lease, child, loss).ConfigureAwait(false);
 
         // If this process was paused, it can observe the exit of the command before the timer of the lease fires.
@@ -73,25 +89,27 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         // A command that was signaled to stop can leave its work unfinished and still exit with 0.
         if (attempt is not null && exitCode == 0 && signals.StopSignal is { } signal)
             exitCode = ExitCodes.FromSignal(signal);
-        var wasHeld = await FinishAsync(lease, attempt, exitCode).ConfigureAwait(false);
-        if (wasHeld ?? exitedInTime)
+        var state = await FinishAsync(lease, attempt, exitCode).ConfigureAwait(false);
+        var wasHeld = state == LeaseState.Unknown ? exitedInTime : state == LeaseState.Valid;
+        if (wasHeld)
             return new RunResult(exitCode);
         throw CommandException.Lost(
             $"{request.Lock.LeaseDescription} was lost before the command exited with {exitCode.ToString(CultureInfo.InvariantCulture)}. "
             + "Another caller might have held it in the meantime.");
     }
 
-    /// <summary>Releases the lease. Returns false if it was no longer valid, or null if the store didn't respond.</summary>
-    public async Task<bool?> ReleaseAsync(AcquiredLease lease)
+    /// <summary>Releases the lease, and returns the state that it had.</summary>
+    public async Task<LeaseState> ReleaseAsync(AcquiredLease lease)
     {
         try
         {
-            return await backend.ReleaseAsync(lease.Handle, CancellationToken.None).ConfigureAwait(false);
+            var wasHeld = await backend.ReleaseAsync(lease.Handle, CancellationToken.None).ConfigureAwait(false);
+            return wasHeld ? LeaseState.Valid : LeaseState.Lost;
         }
         catch (LockUnavailableException unavailable)
         {
             report.WriteNote($"{unavailable.Message} The lock is free after its TTL at the latest.");
-            return null;
+            return LeaseState.Unknown;
         }
     }
 
@@ -117,20 +135,25 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         }
     }
 
-    /// <summary>Releases the lock after the command has exited. Returns whether the lease was still valid, or null if the store didn't respond.</summary>
-    private async Task<bool?> FinishAsync(AcquiredLease lease, JobAttempt? attempt, int exitCode)
+    /// <summary>Releases the lease after the command has exited, and returns the state that it had.</summary>
+    private async Task<LeaseState> FinishAsync(AcquiredLease lease, JobAttempt? attempt, int exitCode)
     {
         if (attempt is null || exitCode != 0)
-            return await (signals.StopSignal is null ? ReleaseAsync(lease) : AbandonAsync(lease, attempt)).ConfigureAwait(false);
+        {
+            if (signals.StopSignal is not null)
+                return await AbandonAsync(lease, attempt).ConfigureAwait(false);
+
+            return await ReleaseAsync(lease).ConfigureAwait(false);
+        }
 
         // The store records the completion only under a valid lease, so the result of the release isn't needed.
         var isRecorded = await attempt.CompleteAsync().ConfigureAwait(false);
         await ReleaseAsync(lease).ConfigureAwait(false);
-        return isRecorded;
+        return isRecorded ? LeaseState.Valid : LeaseState.Lost;
     }
 
     /// <summary>Cancels the attempt and releases the lock, for a command that wasn't started or was signaled to stop.</summary>
-    private async Task<bool?> AbandonAsync(AcquiredLease lease, JobAttempt? attempt)
+    private async Task<LeaseState> AbandonAsync(AcquiredLease lease, JobAttempt? attempt)
     {
         if (attempt is not null)
             await attempt.CancelAsync().ConfigureAwait(false);
@@ -154,10 +177,10 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
     {
         report.WriteEvent(new RunEvent("lost", lease.Name.Value, lease.Token, Why: loss.Reason), static () => RunJson.Default.RunEvent);
         report.WriteNote($"{request.Lock.LeaseDescription} is lost: {loss.Reason}. Stopping the command.");
-        var killed = !await ProcessGroup.TerminateAsync(child, loss.Remaining, clock).ConfigureAwait(false);
+        var exitedInTime = await ProcessGroup.TerminateAsync(child, loss.Remaining, clock).ConfigureAwait(false);
         var exitCode = await child.Exited.ConfigureAwait(false);
         signals.OnChildExited();
-        var outcome = killed ? "was killed because it did not exit in time" : "exited";
+        var outcome = exitedInTime ? "exited" : "was killed because it did not exit in time";
         var message = $"{request.Lock.LeaseDescription} was lost, and the command {outcome} ({exitCode.ToString(CultureInfo.InvariantCulture)}).";
         return new RunResult(exitCode, CommandException.Lost(message));
     }

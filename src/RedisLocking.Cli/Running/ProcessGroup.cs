@@ -10,7 +10,7 @@ internal static class ProcessGroup
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Sends TERM immediately, and KILL when the time limit is reached.</summary>
-    /// <returns>Whether the group exited without KILL.</returns>
+    /// <returns>True if the group exited without KILL; otherwise, false.</returns>
     public static async Task<bool> TerminateAsync(ChildProcess child, TimeSpan timeLimit, TimeProvider clock)
     {
         var startedAt = clock.GetTimestamp();
@@ -29,7 +29,10 @@ internal static class ProcessGroup
 
             // The exit of the command is reported immediately, but its group must be polled.
             var delay = Task.Delay(remaining < PollInterval ? remaining : PollInterval, clock);
-            await (child.Exited.IsCompleted ? delay : Task.WhenAny(child.Exited, delay)).ConfigureAwait(false);
+            if (child.Exited.IsCompleted)
+                await delay.ConfigureAwait(false);
+            else
+                await Task.WhenAny(child.Exited, delay).ConfigureAwait(false);
         }
         return true;
     }

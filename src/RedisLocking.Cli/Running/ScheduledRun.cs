@@ -49,14 +49,24 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
 
         using var leased = new LeasedCommand(backend, request, _signals, report, clock);
         var retryTimeout = status is null ? TimeSpan.Zero : Wait;
-        var lease = _signals.StopSignal is null ? await RetryAsync(leased.AcquireAsync, retryTimeout).ConfigureAwait(false) : null;
+        AcquiredLease? lease = null;
+        if (_signals.StopSignal is null)
+            lease = await RetryAsync(leased.AcquireAsync, retryTimeout).ConfigureAwait(false);
+
         if (lease is null)
-            return _signals.StopSignal is { } signal ? ExitCodes.FromSignal(signal) : await HandleNotRunAsync().ConfigureAwait(false);
+        {
+            if (_signals.StopSignal is { } signal)
+                return ExitCodes.FromSignal(signal);
+
+            return await HandleNotRunAsync().ConfigureAwait(false);
+        }
 
         status = await TryReadLastAttemptAsync().ConfigureAwait(false);
         var start = await BeginAsync(leased, lease).ConfigureAwait(false);
+        if (start.Rejection == JobOutcome.Superseded)
+            return await HandleNotRunAsync().ConfigureAwait(false);
         if (start.Rejection is { } rejection)
-            return rejection == JobOutcome.Superseded ? await HandleNotRunAsync().ConfigureAwait(false) : Skip(rejection, status);
+            return Skip(rejection, status);
         if (JobClash.Find(Name, job, status) is { } clash)
             Warn($"job '{Name}' takes over {job.Occurrence} from another job, which is then not tried again. {clash.Message}");
 

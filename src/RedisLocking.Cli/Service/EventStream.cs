@@ -14,8 +14,9 @@ internal sealed class EventStream(ServiceClient client, TimeSpan timeout, TimePr
     public async IAsyncEnumerable<EventView> ReadAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var request = new HttpRequestMessage(HttpMethod.Get, $"v1/events?prefix={Uri.EscapeDataString(prefix)}");
-        using var response = await client.OpenAsync("*", request, timeout, cancellationToken).ConfigureAwait(false);
-        var stream = new IdleTimeoutStream(await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), IdleTimeout, clock);
+        using var response = await client.OpenAsync(ServiceClient.AnyLock, request, timeout, cancellationToken).ConfigureAwait(false);
+        var content = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
+        var stream = new IdleTimeoutStream(content, IdleTimeout, clock);
         await using var streamScope = stream.ConfigureAwait(false);
         var parser = SseParser.Create(stream, (_, data) => JsonSerializer.Deserialize(data, ServiceJson.Default.EventView));
         var events = parser.EnumerateAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
@@ -25,7 +26,7 @@ internal sealed class EventStream(ServiceClient client, TimeSpan timeout, TimePr
             if (events.Current.Data is { } lockEvent)
                 yield return lockEvent;
         }
-        throw client.Unavailable("*", "closed the event stream");
+        throw client.Unavailable(ServiceClient.AnyLock, "closed the event stream");
     }
 
     private async Task<bool> MoveNextAsync(IAsyncEnumerator<SseItem<EventView?>> events, CancellationToken cancellationToken)
@@ -37,7 +38,7 @@ internal sealed class EventStream(ServiceClient client, TimeSpan timeout, TimePr
         catch (Exception error) when (
             error is IOException or HttpRequestException or TimeoutException or JsonException && !cancellationToken.IsCancellationRequested)
         {
-            throw client.Unavailable("*", $"aborted the event stream ({error.Message})", error);
+            throw client.Unavailable(ServiceClient.AnyLock, $"aborted the event stream ({error.Message})", error);
         }
     }
 }

@@ -41,11 +41,17 @@ internal sealed partial class NameGuard(ServiceClient client)
 
         async Task<T> CheckAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken token)
         {
-            var body = problem is null ? await ReadNamedBodyAsync(response, token).ConfigureAwait(false) : null;
+            NamedBody? body = null;
+            if (problem is null)
+                body = await ReadNamedBodyAsync(response, token).ConfigureAwait(false);
+
+            if (body is null)
+                return await read(response, problem, token).ConfigureAwait(false);
 
             // If a proxy reduces a name such as "/" to nothing, the response is the list of all locks, which has no name.
-            var receivedName = body?.Name ?? (GetProbePath(name) is not null ? "" : name.Value);
-            if (body is null || receivedName == name.Value)
+            var nameIfMissing = GetProbePath(name) is null ? name.Value : "";
+            var receivedName = body.Name ?? nameIfMissing;
+            if (receivedName == name.Value)
                 return await read(response, problem, token).ConfigureAwait(false);
             if (body.Lease is not null)
                 await client.TryReleaseAsync(name, body.Lease, timeout).ConfigureAwait(false);
@@ -71,6 +77,7 @@ internal sealed partial class NameGuard(ServiceClient client)
             ServiceClient.IsTransient(response.StatusCode) ? throw client.Unexpected(name, response, problem) : Task.FromResult(response.StatusCode);
     }
 
+    /// <summary>Returns a path that a proxy normalizes in the same way as the name, or null if the name has no dot segment or empty inner segment.</summary>
     private static string? GetProbePath(LockName name)
     {
         var segments = name.Value.Split('/');
@@ -79,10 +86,14 @@ internal sealed partial class NameGuard(ServiceClient client)
         return segments.SkipLast(1).Any(segment => segment.Length == 0) ? "v1/%2Fservice" : null;
     }
 
-    private static async Task<NamedBody?> ReadNamedBodyAsync(HttpResponseMessage response, CancellationToken cancellationToken) =>
-        response.Content.Headers.ContentType?.MediaType == "application/json"
-            ? JsonSerializer.Deserialize(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false), ServiceJson.Default.NamedBody)
-            : null;
+    private static async Task<NamedBody?> ReadNamedBodyAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        if (response.Content.Headers.ContentType?.MediaType != "application/json")
+            return null;
+
+        var json = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
+        return JsonSerializer.Deserialize(json, ServiceJson.Default.NamedBody);
+    }
 
     private CommandException CreateNameChangedException(string description) =>
         CommandException.Usage(

@@ -37,10 +37,14 @@ internal static class RetryPolicy
             catch (LockUnavailableException failure) when (
                 failure.InnerException is TransientResponseException or HttpRequestException or IOException or OperationCanceledException)
             {
-                var delay = Durations.Clamp((failure.InnerException as TransientResponseException)?.RetryAfter ?? backoff, backoff, MaxRetryAfter);
+                var retryAfter = (failure.InnerException as TransientResponseException)?.RetryAfter;
+                var delay = Durations.Clamp(retryAfter ?? backoff, backoff, MaxRetryAfter);
+                outage += delay;
 
                 // Only a timeout counts toward the outage. A request that failed in another way might have spent its time waiting for the lock.
-                outage += delay + (IsTimeout(failure) ? clock.GetElapsedTime(sentAt) : TimeSpan.Zero);
+                if (IsTimeout(failure))
+                    outage += clock.GetElapsedTime(sentAt);
+
                 if (!shouldRetry(failure, outage))
                     throw;
                 await Task.Delay(delay, clock, cancellationToken).ConfigureAwait(false);
@@ -50,7 +54,7 @@ internal static class RetryPolicy
 
     public static bool IsTimeout(LockUnavailableException failure) => failure.InnerException is OperationCanceledException;
 
-    /// <summary>Returns whether the failure gives no evidence that a server exists at the address.</summary>
+    /// <summary>Determines whether the failure gives no evidence that a server exists at the address.</summary>
     public static bool IsUnreachable(LockUnavailableException failure) => IsTimeout(failure) || failure.InnerException is HttpRequestException
     {
         HttpRequestError: HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError

@@ -13,7 +13,11 @@ namespace RedisLocking.Cli.Service;
 internal sealed class ServiceAcquisition(
     ServiceClient client, WaitLimit limit, LockRequest request, Action<string> writeNote, TimeSpan timeout, TimeProvider clock)
 {
+    /// <summary>The number of times that an inconclusive request is replaced with a new one after the wait has elapsed.</summary>
     private const int MaxLateRequests = 2;
+
+    /// <summary>A new lease is used without a renewal if its request took less than the TTL divided by this value.</summary>
+    private const int FreshLeaseTtlDivisor = 20;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
@@ -78,13 +82,11 @@ internal sealed class ServiceAcquisition(
     /// <summary>Sends one request, and retries it until it has an outcome.</summary>
     private async Task<AcquireResult> SendUntilOutcomeAsync(AcquireRequest acquireRequest, CancellationToken cancellationToken)
     {
-        var sendCount = 0;
+        var hasBeenSent = false;
         long? inProgressSince = null;
         while (true)
         {
-            var result = await RetryPolicy.SendAsync(
-                () => SendAsync(acquireRequest, isRetry: sendCount++ > 0, cancellationToken), ShouldRetry, clock, cancellationToken)
-                .ConfigureAwait(false);
+            var result = await RetryPolicy.SendAsync(SendOrResendAsync, ShouldRetry, clock, cancellationToken).ConfigureAwait(false);
             _wasReached = true;
             if (result is not AcquireResult.InProgress)
                 return result;
@@ -97,8 +99,9 @@ internal sealed class ServiceAcquisition(
                 {
                     // The record outlives a killed service instance and a Redis restart. If the original request were still waiting, it would have acquired
                     // a free lock, so a new request can acquire one without causing a second lease.
-                    if (await SendNewRequestAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false) is AcquireResult.Acquired acquired)
-                        return acquired;
+                    var immediateResult = await SendNewRequestAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+                    if (immediateResult is AcquireResult.Acquired)
+                        return immediateResult;
                 }
                 else if (acquireRequest.Wait > TimeSpan.Zero || inProgressFor >= timeout)
                 {
@@ -107,6 +110,13 @@ internal sealed class ServiceAcquisition(
             }
 
             await Task.Delay(inProgressFor < DisconnectDetectionTime ? RetryDelay : PollInterval, clock, cancellationToken).ConfigureAwait(false);
+        }
+
+        Task<AcquireResult> SendOrResendAsync()
+        {
+            var isRetry = hasBeenSent;
+            hasBeenSent = true;
+            return SendAsync(acquireRequest, isRetry, cancellationToken);
         }
     }
 
@@ -166,7 +176,7 @@ internal sealed class ServiceAcquisition(
     /// </summary>
     private async Task<AcquireResult> EstablishTtlStartAsync(AcquireResult.Acquired acquired, CancellationToken cancellationToken)
     {
-        if (clock.GetElapsedTime(acquired.Lease.TtlStart) < request.Ttl / 20)
+        if (clock.GetElapsedTime(acquired.Lease.TtlStart) < request.Ttl / FreshLeaseTtlDivisor)
             return acquired;
 
         try

@@ -21,8 +21,11 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
     public Task<AcquiredLease?> AcquireAsync(LockRequest request, CancellationToken cancellationToken) =>
         new ServiceAcquisition(_client, _waitLimit, request, writeNote, timeout, clock).AcquireAsync(cancellationToken);
 
-    public async Task<bool> RenewAsync(string handle, CancellationToken cancellationToken) =>
-        await SendLeaseRequestAsync(HttpMethod.Put, handle, cancellationToken).ConfigureAwait(false) is not null;
+    public async Task<bool> RenewAsync(string handle, CancellationToken cancellationToken)
+    {
+        var lease = await SendLeaseRequestAsync(HttpMethod.Put, handle, cancellationToken).ConfigureAwait(false);
+        return lease is not null;
+    }
 
     public Task<LeaseView?> FindAsync(string handle, CancellationToken cancellationToken) => SendLeaseRequestAsync(HttpMethod.Get, handle, cancellationToken);
 
@@ -35,7 +38,8 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
         Task<bool> SendAsync()
         {
             var request = new HttpRequestMessage(HttpMethod.Delete, GetLeasePath(handle)) { Headers = { { ServicePaths.IdempotencyKey, key } } };
-            return _client.CallAsync("*", request, timeout, (response, problem, _) => Task.FromResult(WasHeld(response, problem)), cancellationToken);
+            return _client.CallAsync(
+                ServiceClient.AnyLock, request, timeout, (response, problem, _) => Task.FromResult(WasHeld(response, problem)), cancellationToken);
         }
 
         bool WasHeld(HttpResponseMessage response, ProblemBody? problem) => response switch
@@ -43,8 +47,9 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
             { IsSuccessStatusCode: true } => true,
             { StatusCode: HttpStatusCode.Gone } => false,
             { StatusCode: HttpStatusCode.BadRequest } when HandleText.HasMinHold(new LeaseHandle(handle)) =>
-                throw _client.Unavailable("*", "has an instance that is too old for --min-hold", new TransientResponseException(retryAfter: null)),
-            _ => throw _client.Unexpected("*", response, problem),
+                throw _client.Unavailable(
+                    ServiceClient.AnyLock, "has an instance that is too old for --min-hold", new TransientResponseException(retryAfter: null)),
+            _ => throw _client.Unexpected(ServiceClient.AnyLock, response, problem),
         };
     }
 
@@ -55,8 +60,11 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
         {
             var cursorParameter = cursor is null ? "" : "&cursor=" + Uri.EscapeDataString(cursor);
             var query = string.Create(CultureInfo.InvariantCulture, $"v1/locks?prefix={Uri.EscapeDataString(prefix)}&size={PageSize}{cursorParameter}");
-            var page = await SendAndReadAsync("*", HttpMethod.Get, query, ServiceJson.Default.LocksBody, cancellationToken).ConfigureAwait(false)
-                ?? throw _client.Unavailable("*", "does not support listing locks");
+            var page = await SendAndReadAsync(ServiceClient.AnyLock, HttpMethod.Get, query, ServiceJson.Default.LocksBody, cancellationToken)
+                .ConfigureAwait(false);
+            if (page is null)
+                throw _client.Unavailable(ServiceClient.AnyLock, "does not support listing locks");
+
             foreach (var lockView in page.Locks)
                 yield return lockView;
             cursor = page.Next;
@@ -67,8 +75,8 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
     public async Task<IReadOnlyList<WaitView>> ListWaitsAsync(string prefix, CancellationToken cancellationToken)
     {
         var path = $"v1/waits?prefix={Uri.EscapeDataString(prefix)}";
-        var body = await SendAndReadAsync("*", HttpMethod.Get, path, ServiceJson.Default.WaitsBody, cancellationToken).ConfigureAwait(false);
-        return body?.Waits ?? throw _client.Unavailable("*", "does not support listing waits");
+        var body = await SendAndReadAsync(ServiceClient.AnyLock, HttpMethod.Get, path, ServiceJson.Default.WaitsBody, cancellationToken).ConfigureAwait(false);
+        return body?.Waits ?? throw _client.Unavailable(ServiceClient.AnyLock, "does not support listing waits");
     }
 
     public IAsyncEnumerable<EventView> WatchAsync(string prefix, TimeSpan interval, CancellationToken cancellationToken) =>
@@ -90,19 +98,26 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
     }
 
     private Task<LeaseView?> SendLeaseRequestAsync(HttpMethod method, string handle, CancellationToken cancellationToken) =>
-        SendAndReadAsync("*", method, GetLeasePath(handle), ServiceJson.Default.LeaseView, cancellationToken);
+        SendAndReadAsync(ServiceClient.AnyLock, method, GetLeasePath(handle), ServiceJson.Default.LeaseView, cancellationToken);
 
     /// <summary>Sends a request and reads the response body. Returns null if the resource doesn't exist or the lease is no longer valid.</summary>
     private Task<T?> SendAndReadAsync<T>(LockName name, HttpMethod method, string path, JsonTypeInfo<T> type, CancellationToken cancellationToken)
-        where T : class => _client.CallAsync(
-            name, new HttpRequestMessage(method, path), timeout, async (response, problem, token) => response switch
-            {
-                { IsSuccessStatusCode: true } => await response.Content.ReadFromJsonAsync(type, token).ConfigureAwait(false),
-                { StatusCode: HttpStatusCode.Gone } => null,
-                { StatusCode: HttpStatusCode.NotFound } when problem!.Code == "not-found" => null,
-                _ => throw _client.Unexpected(name, response, problem),
-            },
-            cancellationToken);
+        where T : class
+    {
+        return _client.CallAsync(name, new HttpRequestMessage(method, path), timeout, ReadResponseAsync, cancellationToken);
+
+        async Task<T?> ReadResponseAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken token)
+        {
+            if (response.IsSuccessStatusCode)
+                return await response.Content.ReadFromJsonAsync(type, token).ConfigureAwait(false);
+
+            var isNotFound = response.StatusCode == HttpStatusCode.NotFound && problem!.Code == "not-found";
+            if (isNotFound || response.StatusCode == HttpStatusCode.Gone)
+                return null;
+
+            throw _client.Unexpected(name, response, problem);
+        }
+    }
 
     // The handle is validated locally, so that a truncated handle causes the same error with both backends.
     private static string GetLeasePath(string handle) => ServicePaths.Lease(new LeaseHandle(handle));

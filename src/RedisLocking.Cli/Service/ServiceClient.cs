@@ -9,6 +9,9 @@ namespace RedisLocking.Cli.Service;
 /// <summary>Calls the lock service, and classifies failures as usage errors, service errors or unknown results.</summary>
 internal sealed class ServiceClient : IDisposable
 {
+    /// <summary>The lock name that an error message shows if the request isn't for a named lock.</summary>
+    public const string AnyLock = "*";
+
     private readonly HttpClient _http;
     private readonly TimeProvider _clock;
     private readonly NameGuard _names;
@@ -64,7 +67,10 @@ internal sealed class ServiceClient : IDisposable
         try
         {
             using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, linked.Token).ConfigureAwait(false);
-            var problem = response.IsSuccessStatusCode ? null : await ReadProblemAsync(response, linked.Token).ConfigureAwait(false);
+            ProblemBody? problem = null;
+            if (!response.IsSuccessStatusCode)
+                problem = await ReadProblemAsync(response, linked.Token).ConfigureAwait(false);
+
             return await read(response, problem, linked.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException exception) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
@@ -93,7 +99,10 @@ internal sealed class ServiceClient : IDisposable
             if (response.IsSuccessStatusCode)
                 return response;
             using (response)
-                throw Unexpected(name, response, await ReadProblemAsync(response, linked.Token).ConfigureAwait(false));
+            {
+                var problem = await ReadProblemAsync(response, linked.Token).ConfigureAwait(false);
+                throw Unexpected(name, response, problem);
+            }
         }
         catch (OperationCanceledException exception) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
@@ -131,19 +140,19 @@ internal sealed class ServiceClient : IDisposable
         (HttpStatusCode.NotFound, { Code: not "not-found" }) => Unavailable(name, "has no such route, so it might not be a lock service"),
         (HttpStatusCode.InsufficientStorage, _) =>
             Unavailable(name, $"reports that Redis is out of memory: {problem.Text}", new TransientResponseException(response.Headers.RetryAfter?.Delta)),
-        var (status, _) =>
-            Unavailable(
-                name, $"returned {(int)status}: {problem.Text}", IsTransient(status)
-                    ? new TransientResponseException(response.Headers.RetryAfter?.Delta)
-                    : null),
+        var (status, _) when IsTransient(status) =>
+            Unavailable(name, $"returned {(int)status}: {problem.Text}", new TransientResponseException(response.Headers.RetryAfter?.Delta)),
+        var (status, _) => Unavailable(name, $"returned {(int)status}: {problem.Text}"),
     };
 
     public void Dispose() => _http.Dispose();
 
     private static async Task<ProblemBody> ReadProblemAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
-        var isProblem = response.Content.Headers.ContentType?.MediaType == "application/problem+json";
-        var problem = isProblem ? await response.Content.ReadFromJsonAsync(ServiceJson.Default.ProblemBody, cancellationToken).ConfigureAwait(false) : null;
+        ProblemBody? problem = null;
+        if (response.Content.Headers.ContentType?.MediaType == "application/problem+json")
+            problem = await response.Content.ReadFromJsonAsync(ServiceJson.Default.ProblemBody, cancellationToken).ConfigureAwait(false);
+
         return problem ?? new ProblemBody(Type: null, response.ReasonPhrase, Detail: null);
     }
 

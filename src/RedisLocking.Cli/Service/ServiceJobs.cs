@@ -10,24 +10,41 @@ namespace RedisLocking.Cli.Service;
 /// <summary>Accesses job records through the lock service.</summary>
 internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJobBackend
 {
-    public Task<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken) => client.CallAsync(
-        name, new HttpRequestMessage(HttpMethod.Get, ServicePaths.Job(name)), timeout, async (response, problem, token) =>
-            problem is null && await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStatus, token).ConfigureAwait(false) is { } status
-                ? status
-                : throw Unexpected(name, response, problem),
-        cancellationToken);
+    public Task<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken)
+    {
+        var request = new HttpRequestMessage(HttpMethod.Get, ServicePaths.Job(name));
+        return client.CallAsync(name, request, timeout, ReadStatusAsync, cancellationToken);
 
-    public Task<JobStart> BeginAsync(AcquiredLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler scheduler) =>
-        PostAsync(lease, GetBeginPath(scheduler), new(occurrence, maxAttempts), async (response, token) => response.StatusCode == HttpStatusCode.Gone
-            ? throw JobLease.LostBeforeRun(lease.Name)
-            : await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStartBody, token).ConfigureAwait(false) switch
+        async Task<JobStatus> ReadStatusAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken token)
+        {
+            if (problem is not null)
+                throw Unexpected(name, response, problem);
+
+            var status = await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStatus, token).ConfigureAwait(false);
+            return status ?? throw Unexpected(name, response, problem: null);
+        }
+    }
+
+    public Task<JobStart> BeginAsync(AcquiredLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler scheduler)
+    {
+        return PostAsync(lease, GetBeginPath(scheduler), new JobStepBody(occurrence, maxAttempts), ReadStartAsync);
+
+        async Task<JobStart> ReadStartAsync(HttpResponseMessage response, CancellationToken token)
+        {
+            if (response.StatusCode == HttpStatusCode.Gone)
+                throw JobLease.LostBeforeRun(lease.Name);
+
+            var body = await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStartBody, token).ConfigureAwait(false);
+            return body switch
             {
                 { Attempt: > 0 and int attempt } => JobStart.Started(attempt),
                 { Outcome: "already-completed" } => JobStart.Rejected(JobOutcome.AlreadyCompleted),
                 { Outcome: "superseded" } => JobStart.Rejected(JobOutcome.Superseded),
                 { Outcome: "given-up" } => JobStart.Rejected(JobOutcome.GivenUp),
                 _ => throw client.Unexpected(lease.Name, response, problem: null),
-            });
+            };
+        }
+    }
 
     public Task<bool> CompleteAsync(AcquiredLease lease, DateTimeOffset occurrence) =>
         PostAsync(lease, "complete", new JobStepBody(occurrence), (response, _) => Task.FromResult(response.IsSuccessStatusCode));

@@ -15,11 +15,17 @@ internal sealed class WaitLimit
             return false;
 
         if (problem.MaxWait is >= 0 and var seconds && seconds < wait.TotalSeconds)
-            MaxWait = TimeSpan.FromMilliseconds(Math.Floor(seconds * 1000));
-        else if (problem.MaxWait is not null || problem.Text.StartsWith("wait ", StringComparison.Ordinal))
-            MaxWait = TimeSpan.FromSeconds(Math.Floor(wait.TotalSeconds / 2)); // Older services report the limit only in the message.
-        else
+        {
+            MaxWait = TimeSpan.FromMilliseconds(Math.Floor(seconds * TimeSpan.MillisecondsPerSecond));
+            return true;
+        }
+
+        // Older services report the limit only in the message. Without a usable limit, try half of the rejected wait.
+        var isWaitRejected = problem.MaxWait is not null || problem.Text.StartsWith("wait ", StringComparison.Ordinal);
+        if (!isWaitRejected)
             return false;
+
+        MaxWait = TimeSpan.FromSeconds(Math.Floor(wait.TotalSeconds / 2));
         return true;
     }
 }

@@ -38,7 +38,10 @@ internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimePro
             cancellationToken).ConfigureAwait(false);
         if (status == HttpStatusCode.Conflict || ServiceClient.IsTransient(status))
             return false;
-        return status == HttpStatusCode.NoContent || await TryWithdrawByResendingAsync(request, cancellationToken).ConfigureAwait(false);
+        if (status == HttpStatusCode.NoContent)
+            return true;
+
+        return await TryWithdrawByResendingAsync(request, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Finds and releases the lease by resending the request, because released versions of the service don't support withdrawals.</summary>

@@ -8,11 +8,12 @@ internal static class LiveLockTable
 {
     public static Task ShowAsync(
         Func<CancellationToken, Task<IReadOnlyList<LockView>>> read, TimeSpan interval, TimeProvider clock, CancellationToken cancellationToken) =>
-        AnsiConsole.Live(new Text("loading…")).AutoClear(true).StartAsync(async live =>
+        AnsiConsole.Live(new Text("loading…")).AutoClear(enabled: true).StartAsync(async live =>
         {
             while (true)
             {
-                live.UpdateTarget(TerminalLockTable.Create(await read(cancellationToken).ConfigureAwait(false)).Caption("Press Ctrl+C to exit"));
+                var locks = await read(cancellationToken).ConfigureAwait(false);
+                live.UpdateTarget(TerminalLockTable.Create(locks).Caption("Press Ctrl+C to exit"));
                 await Task.Delay(interval, clock, cancellationToken).ConfigureAwait(false);
             }
         });

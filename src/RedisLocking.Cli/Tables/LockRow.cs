@@ -23,10 +23,14 @@ internal sealed record LockRow(string Lock, string Type, string Holder, string E
         var name = new LockName(lockView.Name).ToString();
         var type = lockView.Permits is { } permits ? string.Create(CultureInfo.InvariantCulture, $"semaphore {lockView.HolderCount}/{permits}") : lockView.Type;
         var waiters = lockView.Waiters.ToString(CultureInfo.InvariantCulture);
-        return lockView.Holders.Count == 0
-            ? [new LockRow(name, type, "", "", waiters)]
-            : lockView.Holders.Select(
-                holder => new LockRow(name, holder.Mode is { } mode ? $"{type} ({mode})" : type, formatHolder(holder), FormatExpiration(holder), waiters));
+        if (lockView.Holders.Count == 0)
+            return [new LockRow(name, type, Holder: "", ExpiresIn: "", waiters)];
+
+        return lockView.Holders.Select(holder =>
+        {
+            var typeAndMode = holder.Mode is { } mode ? $"{type} ({mode})" : type;
+            return new LockRow(name, typeAndMode, formatHolder(holder), FormatExpiration(holder), waiters);
+        });
     }
 
     public static string FormatHolder(HolderView holder) => FormatHolder(holder.Owner, holder.Machine, holder.ProcessId);

@@ -27,7 +27,7 @@ internal sealed record LeaseTimes(TimeSpan Ttl, TimeSpan Grace)
     /// <summary>Gets the time by which the command must have exited.</summary>
     public TimeSpan KillAt => Ttl - Margin;
 
-    /// <summary>Gets the delay after a failed renewal.</summary>
+    /// <summary>Gets the delay after a failed renewal: a tenth of <see cref="RenewAt"/>, but at most 1 second.</summary>
     public TimeSpan RetryDelay => Durations.Clamp(Ttl / 30, TimeSpan.Zero, MaxRetryDelay);
 
     /// <summary>Gets the allowance for the delivery of KILL, clock drift and a late timer: 5% of the TTL, from 10 ms to 1 s.</summary>

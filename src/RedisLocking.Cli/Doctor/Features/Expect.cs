@@ -12,8 +12,11 @@ internal static class Expect
     }
 
     /// <summary>Acquires a lock that is expected to be free.</summary>
-    public static async Task<ILockLease> AcquiredAsync(IDistributedLock freeLock, CancellationToken cancellationToken) =>
-        await freeLock.TryAcquireAsync(cancellationToken) ?? throw new InvalidOperationException("A free lock could not be acquired.");
+    public static async Task<ILockLease> AcquiredAsync(IDistributedLock freeLock, CancellationToken cancellationToken)
+    {
+        var lease = await freeLock.TryAcquireAsync(cancellationToken);
+        return lease ?? throw new InvalidOperationException("A free lock could not be acquired.");
+    }
 
     /// <summary>Verifies that a held lock can't be acquired.</summary>
     public static async Task NotAcquiredAsync(IDistributedLock heldLock, CancellationToken cancellationToken)
@@ -22,5 +25,10 @@ internal static class Expect
         That(lease is null, "A lock was acquired although it was held.");
     }
 
-    public static async Task ReleaseAsync(ILockLease lease) => That(await lease.ReleaseAsync(), "A held lock was lost before its release.");
+    /// <summary>Releases a lease that is expected to be valid.</summary>
+    public static async Task ReleaseAsync(ILockLease lease)
+    {
+        var wasHeld = await lease.ReleaseAsync();
+        That(wasHeld, "A held lock was lost before its release.");
+    }
 }

@@ -41,7 +41,12 @@ internal sealed class FailoverTrials(Sandbox sandbox)
     // No provider with this option has used the prefix yet, so the server must behave as if it had lost the prefix's locks.
     public async Task RestartHoldOffAsync(CancellationToken cancellationToken)
     {
-        var mutex = sandbox.CreateProvider(options => (options.RestartHoldOff, options.Ttl) = (HoldOff, HoldOff)).Mutex(sandbox.Lock("hold-off"));
+        var provider = sandbox.CreateProvider(options =>
+        {
+            options.RestartHoldOff = HoldOff;
+            options.Ttl = HoldOff;
+        });
+        var mutex = provider.Mutex(sandbox.Lock("hold-off"));
         try
         {
             await using var early = await Expect.AcquiredAsync(mutex, cancellationToken);

@@ -6,7 +6,9 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Tests the features sequentially, and converts their failures to verdicts.</summary>
 internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyList<Node> primaries, CancellationToken cancellationToken)
 {
-    private const string Mutex = "mutex", Waiting = "waiting", Values = "values";
+    private const string Mutex = "mutex";
+    private const string Waiting = "waiting";
+    private const string Values = "values";
     private const string TimeoutAdvice = "Run this again with a longer --timeout.";
 
     private readonly List<Check> _checks = [];
@@ -32,7 +34,9 @@ internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyLi
         await AddAsync("administration", [Mutex], () => TryAsync(locks.AdministrationAsync, scans: true));
         await AddAsync("answers", [Mutex], () => TryAsync(locks.StoredResponsesAsync));
         await AddAsync(
-            "replica-acks", [Mutex], () => Verdict.CheckNodesAsync(primaries, primary => EvaluateAsync(token => failover.ReplicaAcksAsync(primary, token))));
+            "replica-acks",
+            [Mutex],
+            () => Verdict.CheckNodesAsync(primaries, primary => EvaluateAsync(token => failover.ReplicaAcksAsync(primary, token))));
         await AddAsync("restart-hold-off", [Mutex], () => TryAsync(failover.RestartHoldOffAsync));
         await AddAsync(Values, [], () => TryAsync(store.ValuesAsync));
         await AddAsync("listing", [Values], () => TryAsync(store.ListingAsync, scans: true));
@@ -45,7 +49,13 @@ internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyLi
     private async Task AddAsync(string id, string[] dependencies, Func<Task<Verdict>> check)
     {
         var failedDependency = _checks.Find(previous => previous.Status != Status.Ok && dependencies.Contains(previous.Id, StringComparer.Ordinal));
-        var verdict = failedDependency is null ? await check() : Verdict.Skipped($"Not tested, because the check '{failedDependency.Id}' did not pass.");
+        if (failedDependency is not null)
+        {
+            _checks.Add(Verdict.Skipped($"Not tested, because the check '{failedDependency.Id}' did not pass.").ToCheck(id));
+            return;
+        }
+
+        var verdict = await check();
         _checks.Add(verdict.ToCheck(id));
     }
 

@@ -55,19 +55,29 @@ internal sealed class LockTrials(Sandbox sandbox)
     public async Task DetachedAsync(CancellationToken cancellationToken)
     {
         await using var lease = await Expect.AcquiredAsync(First.Mutex(sandbox.Lock("detached")), cancellationToken);
-        var detached = Second.Attach(await lease.DetachAsync(cancellationToken: cancellationToken));
-        Expect.That(await detached.RenewAsync(cancellationToken), "A detached lease was lost before its renewal.");
-        Expect.That(await detached.ReleaseAsync(cancellationToken), "A detached lease was lost before its release.");
-        Expect.That(await detached.CheckAsync(cancellationToken) is null, "A detached lease outlived its release.");
+        var handle = await lease.DetachAsync(cancellationToken: cancellationToken);
+        var detached = Second.Attach(handle);
+
+        var isRenewed = await detached.RenewAsync(cancellationToken);
+        Expect.That(isRenewed, "A detached lease was lost before its renewal.");
+
+        var wasHeld = await detached.ReleaseAsync(cancellationToken);
+        Expect.That(wasHeld, "A detached lease was lost before its release.");
+
+        var remaining = await detached.CheckAsync(cancellationToken);
+        Expect.That(remaining is null, "A detached lease outlived its release.");
     }
 
     public async Task ElectionAsync(CancellationToken cancellationToken)
     {
         var name = sandbox.Lock("election");
-        await using var leadership = await First.Election(name).TryCampaignAsync("first", TimeSpan.Zero, cancellationToken)
-            ?? throw new InvalidOperationException("The only candidate was not elected.");
+        await using var leadership = await First.Election(name).TryCampaignAsync("first", TimeSpan.Zero, cancellationToken);
+        if (leadership is null)
+            throw new InvalidOperationException("The only candidate was not elected.");
+
         await leadership.ProclaimAsync("second", cancellationToken);
-        Expect.That(await Second.Election(name).GetLeaderAsync(cancellationToken) is { Value: "second" }, "Another process did not see the leader's value.");
+        var leader = await Second.Election(name).GetLeaderAsync(cancellationToken);
+        Expect.That(leader is { Value: "second" }, "Another process did not see the leader's value.");
         await Expect.ReleaseAsync(leadership);
     }
 
@@ -79,7 +89,8 @@ internal sealed class LockTrials(Sandbox sandbox)
         await using var first = await Expect.AcquiredAsync(session.Mutex(nameA), cancellationToken);
         await using var second = await Expect.AcquiredAsync(session.Mutex(nameB), cancellationToken);
         await Expect.NotAcquiredAsync(Second.Mutex(nameB), cancellationToken);
-        Expect.That(await session.CloseAsync(), "A session was lost before it was closed.");
+        var wasOpen = await session.CloseAsync();
+        Expect.That(wasOpen, "A session was lost before it was closed.");
         await using var afterwards = await Expect.AcquiredAsync(Second.Mutex(nameB), cancellationToken);
     }
 
@@ -87,9 +98,15 @@ internal sealed class LockTrials(Sandbox sandbox)
     {
         var name = sandbox.Lock("administration");
         await using var lease = await Expect.AcquiredAsync(First.Mutex(name), cancellationToken);
-        Expect.That(await Second.Administration.FindAsync(name, cancellationToken) is { HolderCount: 1 }, "A held lock was not found.");
-        Expect.That(await Second.Administration.ListAllAsync(name.Value, cancellationToken).AnyAsync(cancellationToken), "A held lock was not listed.");
-        Expect.That(await Second.Administration.ForceReleaseAsync(name, cancellationToken) is not null, "A held lock could not be force-released.");
+
+        var found = await Second.Administration.FindAsync(name, cancellationToken);
+        Expect.That(found is { HolderCount: 1 }, "A held lock was not found.");
+
+        var isListed = await Second.Administration.ListAllAsync(name.Value, cancellationToken).AnyAsync(cancellationToken);
+        Expect.That(isListed, "A held lock was not listed.");
+
+        var forcedRelease = await Second.Administration.ForceReleaseAsync(name, cancellationToken);
+        Expect.That(forcedRelease is not null, "A held lock could not be force-released.");
     }
 
     public async Task StoredResponsesAsync(CancellationToken cancellationToken)
@@ -97,7 +114,8 @@ internal sealed class LockTrials(Sandbox sandbox)
         var name = sandbox.Lock("answer");
         var token = new FencingToken(1);
         var keepFor = TimeSpan.FromMinutes(1);
-        byte[] request = [1], response = [0, 255];
+        byte[] request = [1];
+        byte[] response = [0, 255];
         await First.Answers.BeginAsync(name, token, request, keepFor, cancellationToken);
         var isStored = await First.Answers.KeepAsync(new AnswerToKeep(name, token, request, response, keepFor), cancellationToken);
         Expect.That(isStored, "An idempotent response was not stored.");

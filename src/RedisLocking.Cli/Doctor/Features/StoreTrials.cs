@@ -15,8 +15,11 @@ internal sealed class StoreTrials(Sandbox sandbox)
         var first = await Store.PutAsync(key, 1, Expected.Absent, cancellationToken);
         await Store.PutAsync(key, 2, first.Version, cancellationToken);
         await Store.Txn().If(Compare.Version(key).Equal(first.Version)).Then(Op.Put(key, 3)).CommitAsync(cancellationToken);
-        Expect.That(await Store.GetValueAsync<int>(key, cancellationToken) == 2, "A write with an outdated version was not rejected.");
-        Expect.That(await Store.DeleteAsync(key, cancellationToken), "An entry disappeared before it was deleted.");
+        var value = await Store.GetValueAsync<int>(key, cancellationToken);
+        Expect.That(value == 2, "A write with an outdated version was not rejected.");
+
+        var isDeleted = await Store.DeleteAsync(key, cancellationToken);
+        Expect.That(isDeleted, "An entry disappeared before it was deleted.");
     }
 
     public async Task ListingAsync(CancellationToken cancellationToken)
@@ -34,14 +37,18 @@ internal sealed class StoreTrials(Sandbox sandbox)
         var leased = sandbox.Entry("leased");
         await Store.PutAsync(timed, 1, Lifetime.Of(ShortTtl), cancellationToken);
         await Task.Delay(2 * ShortTtl, sandbox.Clock, cancellationToken);
-        Expect.That(await Store.GetAsync<int>(timed, cancellationToken) is null, "An entry outlived its TTL.");
+        var afterTtl = await Store.GetAsync<int>(timed, cancellationToken);
+        Expect.That(afterTtl is null, "An entry outlived its TTL.");
 
         // In Redis Cluster, only the lock with the partition's name is in the same hash slot as the entries.
         await using var lease = await Expect.AcquiredAsync(sandbox.First.Mutex(sandbox.Lock(Sandbox.Partition)), cancellationToken);
         await Store.PutAsync(leased, 1, Lifetime.Of(lease), cancellationToken);
-        Expect.That(await Store.GetAsync<int>(leased, cancellationToken) is not null, "An entry disappeared before its lease ended.");
+        var beforeRelease = await Store.GetAsync<int>(leased, cancellationToken);
+        Expect.That(beforeRelease is not null, "An entry disappeared before its lease ended.");
+
         await Expect.ReleaseAsync(lease);
-        Expect.That(await Store.GetAsync<int>(leased, cancellationToken) is null, "An entry outlived its lease.");
+        var afterRelease = await Store.GetAsync<int>(leased, cancellationToken);
+        Expect.That(afterRelease is null, "An entry outlived its lease.");
     }
 
     public async Task HistoryAsync(CancellationToken cancellationToken)
@@ -50,7 +57,8 @@ internal sealed class StoreTrials(Sandbox sandbox)
         await Store.History.EnableAsync(new HistoryLimits { MaxVersions = 10 }, cancellationToken);
         var first = await Store.PutAsync(key, 1, cancellationToken);
         await Store.PutAsync(key, 2, cancellationToken);
-        Expect.That(await Store.GetAsOfAsync<int>(key, first.ModifyRevision, cancellationToken) is { Value: 1 }, "The history lost a previous value.");
+        var previous = await Store.GetAsOfAsync<int>(key, first.ModifyRevision, cancellationToken);
+        Expect.That(previous is { Value: 1 }, "The history lost a previous value.");
         var change = await Store.WatchAsync<int>(KeyRange.Key(key), first.ModifyRevision, cancellationToken).FirstAsync(cancellationToken);
         Expect.That(change.Entry is { Value: 2 }, "A watch missed a change.");
         await Store.History.DisableAsync(cancellationToken);
@@ -60,6 +68,7 @@ internal sealed class StoreTrials(Sandbox sandbox)
     {
         var sequence = Store.Sequence(sandbox.Sequence(Sandbox.Partition));
         var first = await sequence.NextAsync(2, cancellationToken);
-        Expect.That((await sequence.NextAsync(1, cancellationToken)).First == first.Last + 1, "A sequence repeated or skipped a number.");
+        var second = await sequence.NextAsync(1, cancellationToken);
+        Expect.That(second.First == first.Last + 1, "A sequence repeated or skipped a number.");
     }
 }

@@ -21,10 +21,18 @@ internal static class TrialFailure
         // The outer message adds only the name of a sandbox lock or entry, which means nothing to the user.
         var message = (error.InnerException as StoreFailure ?? error).Message;
         if (message.Contains("the Redis user lacks a permission", StringComparison.Ordinal))
-            return new Verdict(isEssential ? Status.Failed : Status.Warning, Sentence.From(message.Split("; Redis replied")[0]), "See the check 'rights'.");
+        {
+            var status = isEssential ? Status.Failed : Status.Warning;
+            var withoutReply = message.Split("; Redis replied")[0];
+            return new Verdict(status, Sentence.From(withoutReply), "See the check 'rights'.");
+        }
 
-        return Array.Find(Causes, cause => message.Contains(cause.Phrase, StringComparison.Ordinal)) is ({ } phrase, var advice)
-            ? Verdict.Failed(Sentence.From($"{phrase}, so writes are rejected"), advice)
-            : Verdict.Failed(Sentence.From(message), "Check the server log. docs/redis.md lists the supported servers and settings.");
+        foreach (var (phrase, advice) in Causes)
+        {
+            if (message.Contains(phrase, StringComparison.Ordinal))
+                return Verdict.Failed(Sentence.From($"{phrase}, so writes are rejected"), advice);
+        }
+
+        return Verdict.Failed(Sentence.From(message), "Check the server log. docs/redis.md lists the supported servers and settings.");
     }
 }

@@ -16,8 +16,8 @@ internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
     {
         var name = sandbox.Lock("waiting");
         var channel = await GetWaiterChannelAsync(name, cancellationToken);
-        var isListening = await client.FindRejectionAsync(
-            multiplexer => multiplexer.GetSubscriber().SubscribeAsync(channel, (_, _) => _message.TrySetResult())) is null;
+        var rejection = await client.FindRejectionAsync(multiplexer => multiplexer.GetSubscriber().SubscribeAsync(channel, (_, _) => _message.TrySetResult()));
+        var isListening = rejection is null;
         await HandOffAsync(name, cancellationToken);
         if (isListening)
             await _message.Task.WaitAsync(sandbox.Timeout, sandbox.Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -46,8 +46,14 @@ internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
         try
         {
             // The administration API could also detect the waiter, but it requires more permissions than waiting does.
-            while (!waiting.IsCompleted && !await client.RunAsync(multiplexer => multiplexer.GetDatabase().KeyExistsAsync(sandbox.Keys.ForLock(name).Queue)))
+            while (!waiting.IsCompleted)
+            {
+                var isQueued = await client.RunAsync(multiplexer => multiplexer.GetDatabase().KeyExistsAsync(sandbox.Keys.ForLock(name).Queue));
+                if (isQueued)
+                    break;
+
                 await Task.Delay(PollInterval, sandbox.Clock, cancellationToken);
+            }
 
             Expect.That(!waiting.IsCompletedSuccessfully, "A waiter acquired a lock that was held.");
             await Expect.ReleaseAsync(held);

@@ -7,8 +7,11 @@ namespace RedisLocking.Cli.Doctor;
 internal static class DiagnosisText
 {
     /// <summary>Formats the diagnosis for a pipe: one line for each check, with the status, ID, summary and advice separated by tabs.</summary>
-    public static string FormatLines(Diagnosis diagnosis) =>
-        string.Join(Environment.NewLine, WorstFirst(diagnosis).Select(check => $"{FormatStatus(check.Status)}\t{check.Id}\t{check.Summary}\t{check.Advice}"));
+    public static string FormatLines(Diagnosis diagnosis)
+    {
+        var lines = WorstFirst(diagnosis).Select(check => $"{FormatStatus(check.Status)}\t{check.Id}\t{check.Summary}\t{check.Advice}");
+        return string.Join(Environment.NewLine, lines);
+    }
 
     /// <summary>Formats the diagnosis for a terminal. Checks with the same result share a row, so that all of them fit on one screen.</summary>
     public static IRenderable Render(Diagnosis diagnosis)
@@ -24,7 +27,9 @@ internal static class DiagnosisText
                 grid.AddRow(Text.Empty, new Text($"-> {advice}"));
         }
 
-        var counts = WorstFirst(diagnosis).GroupBy(check => check.Status).Select(group => $"{FormatStatus(group.Key)}: {group.Count()}");
+        var counts = WorstFirst(diagnosis)
+            .GroupBy(check => check.Status)
+            .Select(group => $"{FormatStatus(group.Key)}: {group.Count()}");
         return new Rows(grid, Text.Empty, new Text(string.Join(", ", counts)));
     }
 

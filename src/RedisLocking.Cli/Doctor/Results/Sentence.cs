@@ -6,7 +6,8 @@ internal static class Sentence
     /// <summary>Converts a clause or an exception message to a sentence on one line.</summary>
     public static string From(string text)
     {
-        var line = string.Join(' ', text.Split(['\r', '\n', '\t'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)).TrimEnd('.');
+        var parts = text.Split(['\r', '\n', '\t'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var line = string.Join(' ', parts).TrimEnd('.');
         return line.Length == 0 ? "" : $"{char.ToUpperInvariant(line[0])}{line[1..]}.";
     }
 

@@ -21,13 +21,21 @@ internal sealed record Verdict(Status Status, string Summary, string? Advice = n
     /// <summary>Combines the verdicts of multiple nodes. If they differ, the result lists the problems with their nodes, worst first.</summary>
     public static Verdict Combine(IEnumerable<(string Address, Verdict Verdict)> nodes)
     {
-        var groups = nodes.GroupBy(node => node.Verdict, node => node.Address).OrderByDescending(group => group.Key.Status).ToList();
+        var groups = nodes
+            .GroupBy(node => node.Verdict, node => node.Address)
+            .OrderByDescending(group => group.Key.Status)
+            .ToList();
         if (groups is [var only])
             return only.Key;
 
         var worst = groups[0].Key.Status;
-        var shown = groups.Where(group => group.Key.Status > Status.Ok || worst <= Status.Ok).ToList();
-        var advice = shown.Select(group => group.Key.Advice).OfType<string>().Distinct(StringComparer.Ordinal).ToList();
+        var hasProblem = worst > Status.Ok;
+        var shown = groups.Where(group => !hasProblem || group.Key.Status > Status.Ok).ToList();
+        var advice = shown
+            .Select(group => group.Key.Advice)
+            .OfType<string>()
+            .Distinct(StringComparer.Ordinal)
+            .ToList();
         var summary = string.Join(' ', shown.Select(group => $"On {FormatNodes([.. group])}: {group.Key.Summary}"));
         return new(worst, summary, advice.Count == 0 ? null : string.Join(' ', advice));
     }
@@ -37,7 +45,11 @@ internal sealed record Verdict(Status Status, string Summary, string? Advice = n
     {
         var verdicts = new List<(string, Verdict)>();
         foreach (var node in nodes)
-            verdicts.Add((node.Address, await check(node)));
+        {
+            var verdict = await check(node);
+            verdicts.Add((node.Address, verdict));
+        }
+
         return Combine(verdicts);
     }
 

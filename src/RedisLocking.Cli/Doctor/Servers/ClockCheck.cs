@@ -12,7 +12,10 @@ internal static class ClockCheck
 
     public static Verdict Check(IReadOnlyList<Node> nodes)
     {
-        var known = nodes.Where(node => node.Clock is not null).Select(node => (node.Address, Offset: node.Clock!.Value)).ToList();
+        var known = nodes
+            .Where(node => node.Clock is not null)
+            .Select(node => (node.Address, Offset: node.Clock!.Value))
+            .ToList();
         if (known.Count == 0)
             return CreateUnknownVerdict(nodes[0]);
 

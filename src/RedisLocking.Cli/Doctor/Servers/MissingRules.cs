@@ -25,9 +25,16 @@ internal sealed class MissingRules(IReadOnlyList<TriedCommand> tried)
     public bool AreEssential => _rejected.Exists(result => result.Feature.IsEssential);
 
     /// <summary>Gets the rules that Redis reported as missing, grouped by purpose.</summary>
-    public string Summary =>
-        string.Join(
-            "; ", _rejected.GroupBy(result => result.Feature, result => result.Missing).Select(group => $"{string.Join(' ', group)} for {group.Key.Purpose}"));
+    public string Summary
+    {
+        get
+        {
+            var rulesByPurpose = _rejected
+                .GroupBy(result => result.Feature, result => result.Missing)
+                .Select(group => $"{string.Join(' ', group)} for {group.Key.Purpose}");
+            return string.Join("; ", rulesByPurpose);
+        }
+    }
 
     /// <summary>Returns the ACL commands that add all missing rules, including the rules that another error has hidden.</summary>
     public string GetAclCommands(string user)
@@ -35,15 +42,24 @@ internal sealed class MissingRules(IReadOnlyList<TriedCommand> tried)
         var rules = _rejected.ConvertAll(result => result.Missing!);
 
         // The client doesn't send UNSUBSCRIBE if SUBSCRIBE was rejected, so it couldn't be tested.
-        if (tried.Any(result => result is { Command: "subscribe", Missing: not null }) && !rules.Contains("+unsubscribe", StringComparer.Ordinal))
+        var isSubscribeRejected = tried.Any(result => result is { Command: "subscribe", Missing: not null });
+        if (isSubscribeRejected && !rules.Contains("+unsubscribe", StringComparer.Ordinal))
             rules.Add("+unsubscribe");
 
-        // Redis rejects an entire ACL SETUSER that adds a pattern to allkeys or allchannels, so these patterns get separate commands.
-        var allowed = tried.Where(result => result.Missing is null && FullAccessCommands.Contains(result.Command, StringComparer.Ordinal))
+        var allowedPatterns = tried
+            .Where(result => result.Missing is null && FullAccessCommands.Contains(result.Command, StringComparer.Ordinal))
             .Select(result => result.Pattern);
-        var hidden = tried.Where(result => result.Missing is not null).Select(result => result.Pattern).Except(allowed.Concat(rules), StringComparer.Ordinal)
-            .OfType<string>().GroupBy(pattern => pattern.StartsWith('~') ? "allkeys" : "allchannels", StringComparer.Ordinal);
-        return string.Join("; ", hidden.Select(group => $"unless the user has {group.Key}, also: {SetUser(group)}").Prepend(SetUser(rules)));
+        var hiddenPatterns = tried
+            .Where(result => result.Missing is not null)
+            .Select(result => result.Pattern)
+            .Except(allowedPatterns.Concat(rules), StringComparer.Ordinal)
+            .OfType<string>();
+
+        // Redis rejects an entire ACL SETUSER that adds a pattern to allkeys or allchannels, so these patterns get separate commands.
+        var patternCommands = hiddenPatterns
+            .GroupBy(pattern => pattern.StartsWith('~') ? "allkeys" : "allchannels", StringComparer.Ordinal)
+            .Select(group => $"unless the user has {group.Key}, also: {SetUser(group)}");
+        return string.Join("; ", patternCommands.Prepend(SetUser(rules)));
 
         string SetUser(IEnumerable<string> aclRules) => $"ACL SETUSER {user} {string.Join(' ', aclRules)}";
     }

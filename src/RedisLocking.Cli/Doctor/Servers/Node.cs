@@ -46,7 +46,9 @@ internal sealed record Node(EndPoint EndPoint, bool IsPrimary)
 
     /// <summary>Gets the fields of each replica, from lines such as <c>slave0:ip=10.0.0.2,port=6379,state=online</c>.</summary>
     public IEnumerable<IReadOnlyDictionary<string, string>> Replicas =>
-        Enumerable.Range(0, ReplicaCount ?? 0).Select(number => Info.GetValueOrDefault($"slave{number}")).OfType<string>()
+        Enumerable.Range(0, ReplicaCount ?? 0)
+            .Select(number => Info.GetValueOrDefault($"slave{number}"))
+            .OfType<string>()
             .Select(line => ParsePairs(line.Split(','), '='));
 
     public static long? ParseNumber(string? text) => long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
@@ -61,8 +63,11 @@ internal sealed record Node(EndPoint EndPoint, bool IsPrimary)
 
     /// <summary>Parses name-value pairs. Parts without the separator are skipped.</summary>
     public static IReadOnlyDictionary<string, string> ParsePairs(IEnumerable<string> parts, char separator) =>
-        parts.Select(part => part.Split(separator, 2)).Where(pair => pair.Length == 2)
-            .DistinctBy(pair => pair[0], StringComparer.Ordinal).ToDictionary(pair => pair[0], pair => pair[1], StringComparer.Ordinal);
+        parts
+            .Select(part => part.Split(separator, 2))
+            .Where(pair => pair.Length == 2)
+            .DistinctBy(pair => pair[0], StringComparer.Ordinal)
+            .ToDictionary(pair => pair[0], pair => pair[1], StringComparer.Ordinal);
 }
 
 /// <summary>Represents how far the clock of a server is ahead of this machine's clock.</summary>

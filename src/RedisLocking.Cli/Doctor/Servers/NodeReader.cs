@@ -16,13 +16,11 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
     {
         try
         {
-            return node with
-            {
-                RoundTrips = await PingAsync(),
-                Clock = await ReadClockAsync(),
-                Info = await ReadInfoAsync(),
-                Settings = await ReadSettingsAsync(),
-            };
+            var roundTrips = await PingAsync();
+            var clock = await ReadClockAsync();
+            var info = await ReadInfoAsync();
+            var settings = await ReadSettingsAsync();
+            return node with { RoundTrips = roundTrips, Clock = clock, Info = info, Settings = settings };
         }
         catch (Exception error) when (error is RedisException or TimeoutException or ObjectDisposedException)
         {
@@ -35,15 +33,26 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
         // The first ping is discarded, because it includes JIT compilation.
         var times = new List<TimeSpan>();
         for (var call = 0; call <= PingCount; call++)
-            times.Add(await server.PingAsync().WaitAsync(client.Timeout, client.Clock));
+        {
+            var roundTrip = await server.PingAsync().WaitAsync(client.Timeout, client.Clock);
+            times.Add(roundTrip);
+        }
+
         return [.. times.Skip(1).Order()];
     }
 
     private async Task<ClockOffset?> ReadClockAsync()
     {
         var readings = new List<ClockOffset>();
-        while (readings.Count < ClockReadingCount && await TryQueryAsync(ReadOnceAsync) is { } reading)
-            readings.Add(reading);
+        while (readings.Count < ClockReadingCount)
+        {
+            var offset = await TryQueryAsync(ReadOnceAsync);
+            if (offset is null)
+                break;
+
+            readings.Add(offset.Value);
+        }
+
         return readings.Count == 0 ? null : readings.MinBy(reading => reading.Error);
 
         async Task<ClockOffset?> ReadOnceAsync()
@@ -56,8 +65,12 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
         }
     }
 
-    private async Task<IReadOnlyDictionary<string, string>> ReadInfoAsync() =>
-        Node.ParsePairs((await TryQueryAsync(() => server.InfoRawAsync()) ?? "").Split('\n', StringSplitOptions.TrimEntries), ':');
+    private async Task<IReadOnlyDictionary<string, string>> ReadInfoAsync()
+    {
+        var info = await TryQueryAsync(() => server.InfoRawAsync());
+        var lines = (info ?? "").Split('\n', StringSplitOptions.TrimEntries);
+        return Node.ParsePairs(lines, ':');
+    }
 
     // Before Redis 7, CONFIG GET accepts only one name.
     private async Task<Dictionary<string, string>> ReadSettingsAsync()
@@ -65,7 +78,8 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
         var settings = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var name in SettingNames)
         {
-            if (await TryQueryAsync(() => server.ConfigGetAsync(name)) is [var setting])
+            var matches = await TryQueryAsync(() => server.ConfigGetAsync(name));
+            if (matches is [var setting])
                 settings[name] = setting.Value;
         }
 

@@ -15,28 +15,42 @@ internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topo
     public async Task<Verdict> CheckAsync(CancellationToken cancellationToken)
     {
         // If authentication fails, the client continues as the user 'default' if that user has no password.
-        if (client.User is not "default" and var user && (string?)await client.TryExecuteAsync("ACL", "WHOAMI") is "default")
+        if (client.User != "default")
         {
-            return Verdict.Failed(
-                $"Authentication as '{user}' failed, and all commands ran as 'default', which has no password.", "Correct the user or the password.");
+            var actualUser = await client.TryExecuteAsync("ACL", "WHOAMI");
+            if ((string?)actualUser == "default")
+            {
+                return Verdict.Failed(
+                    $"Authentication as '{client.User}' failed, and all commands ran as 'default', which has no password.",
+                    "Correct the user or the password.");
+            }
         }
 
         var primaries = new List<(string Address, MissingRules Rules)>();
         foreach (var primary in survey.Primaries)
-            primaries.Add((primary.Address, await FindMissingAsync(primary, cancellationToken)));
+        {
+            var missingRules = await FindMissingAsync(primary, cancellationToken);
+            primaries.Add((primary.Address, missingRules));
+        }
 
         var verdict = Verdict.Combine(primaries.Select(primary => (primary.Address, ToVerdict(primary.Rules))));
         return verdict.Status == Status.Ok ? verdict : verdict with { Advice = GetAdvice(primaries) };
     }
 
-    private static Verdict ToVerdict(MissingRules rules) => rules.IsEmpty
-        ? Verdict.Ok("The user has access to all required commands, keys and channels.")
-        : new Verdict(rules.AreEssential ? Status.Failed : Status.Warning, $"The Redis user lacks {rules.Summary}.");
+    private static Verdict ToVerdict(MissingRules rules)
+    {
+        if (rules.IsEmpty)
+            return Verdict.Ok("The user has access to all required commands, keys and channels.");
+
+        return new Verdict(rules.AreEssential ? Status.Failed : Status.Warning, $"The Redis user lacks {rules.Summary}.");
+    }
 
     private string GetAdvice(List<(string Address, MissingRules Rules)> primaries)
     {
-        var groups = primaries.Where(primary => !primary.Rules.IsEmpty)
-            .GroupBy(primary => primary.Rules.GetAclCommands(client.User), primary => primary.Address, StringComparer.Ordinal).ToList();
+        var groups = primaries
+            .Where(primary => !primary.Rules.IsEmpty)
+            .GroupBy(primary => primary.Rules.GetAclCommands(client.User), primary => primary.Address, StringComparer.Ordinal)
+            .ToList();
         var commands = primaries.Count == 1
             ? $": {groups[0].Key}"
             : $", {string.Join("; ", groups.Select(group => $"on {string.Join(", ", group)}: {group.Key}"))}";
@@ -51,7 +65,9 @@ internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topo
         foreach (var permissions in Permissions.All.Where(feature => !feature.NeedsReplicas || primary.ReplicaCount is not 0))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            tried.AddRange(await Task.WhenAll(permissions.TestCommands.Select(words => TryAsync(primary, permissions, words)).ToList()));
+            var pending = permissions.TestCommands.Select(words => TryAsync(primary, permissions, words)).ToList();
+            var results = await Task.WhenAll(pending);
+            tried.AddRange(results);
         }
 
         return new MissingRules(tried);

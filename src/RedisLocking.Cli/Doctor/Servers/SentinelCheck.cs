@@ -19,15 +19,17 @@ internal static class SentinelCheck
         if (client.Options.ServiceName is not { Length: > 0 } service)
             return Verdict.Skipped("The connection string specifies no Sentinels.");
 
-        return Verdict.Combine(await Task.WhenAll(ClientOptions.GetSentinels(client.Options).Select(async sentinel =>
+        var verdicts = await Task.WhenAll(ClientOptions.GetSentinels(client.Options).Select(async sentinel =>
         {
             var verdict = await client.QueryServerAsync<Verdict>(
                 ClientOptions.ForSentinel(client.Options, sentinel),
                 async server => await QueryAsync(server, service, client, survey).WaitAsync(client.Timeout, client.Clock));
-            return (EndPointText.Format(sentinel), verdict ?? Verdict.Warning(
+            verdict ??= Verdict.Warning(
                 "The Sentinel does not respond, or does not monitor the service.",
-                "Check that it is running and that the user has +@connection there, or remove it from the connection string."));
-        })));
+                "Check that it is running and that the user has +@connection there, or remove it from the connection string.");
+            return (EndPointText.Format(sentinel), verdict);
+        }));
+        return Verdict.Combine(verdicts);
     }
 
     /// <summary>Evaluates the state that one Sentinel reports.</summary>
@@ -64,10 +66,17 @@ internal static class SentinelCheck
     {
         try
         {
-            var primary = (await sentinel.SentinelMasterAsync(service)).ToDictionary(StringComparer.Ordinal);
-            var replicas = (await sentinel.SentinelReplicasAsync(service)).Select(fields => fields.ToDictionary(StringComparer.Ordinal));
-            var down = replicas.Append(primary).Where(fields => fields.GetValueOrDefault("flags", "").Contains("s_down", StringComparison.Ordinal));
-            var unreachable = survey.Responding.IntersectBy(down.Select(Node.ParseEndPoint), node => node.EndPoint).Select(node => node.Address);
+            var primaryFields = await sentinel.SentinelMasterAsync(service);
+            var primary = primaryFields.ToDictionary(StringComparer.Ordinal);
+            var replicaFields = await sentinel.SentinelReplicasAsync(service);
+            var downEndPoints = replicaFields
+                .Select(fields => fields.ToDictionary(StringComparer.Ordinal))
+                .Append(primary)
+                .Where(fields => fields.GetValueOrDefault("flags", "").Contains("s_down", StringComparison.Ordinal))
+                .Select(Node.ParseEndPoint);
+            var unreachable = survey.Responding
+                .IntersectBy(downEndPoints, node => node.EndPoint)
+                .Select(node => node.Address);
             return Check(primary, [.. unreachable]);
         }
         catch (RedisServerException rejection) when (ServerErrors.IsMissingPermission(rejection))

@@ -10,7 +10,10 @@ namespace RedisLocking.Cli.Doctor;
 /// <param name="Nodes">The primaries and the replicas that a failover can promote, if they can be addressed directly.</param>
 internal sealed record Topology(string Setup, IReadOnlyList<Node> Nodes)
 {
-    public const string Single = "single", Sentinel = "sentinel", Cluster = "cluster", Sharded = "sharded";
+    public const string Single = "single";
+    public const string Sentinel = "sentinel";
+    public const string Cluster = "cluster";
+    public const string Sharded = "sharded";
 
     /// <summary>Gets the number of Redis Cluster hash slots that no primary serves.</summary>
     public int UnservedSlots { get; private init; }
@@ -27,10 +30,16 @@ internal sealed record Topology(string Setup, IReadOnlyList<Node> Nodes)
     {
         var multiplexer = await client.ConnectAsync();
         var servers = multiplexer.GetServers();
-        var topology = Connections.ClientView.RecognizesCluster(multiplexer)
-            ? await DiscoverClusterAsync(client, servers)
-            : await DiscoverPrimaryAsync(client, servers);
-        return topology.Primaries.Count > 0 ? topology : throw CommandException.Unavailable("Redis could not be examined: no primary responds.");
+        Topology topology;
+        if (Connections.ClientView.RecognizesCluster(multiplexer))
+            topology = await DiscoverClusterAsync(client, servers);
+        else
+            topology = await DiscoverPrimaryAsync(client, servers);
+
+        if (topology.Primaries.Count == 0)
+            throw CommandException.Unavailable("Redis could not be examined: no primary responds.");
+
+        return topology;
     }
 
     private static async Task<Topology> DiscoverClusterAsync(DoctorClient client, IServer[] servers)
@@ -62,13 +71,20 @@ internal sealed record Topology(string Setup, IReadOnlyList<Node> Nodes)
             return new(client.HasSlots ? Sharded : Single, Sort(nodes));
 
         // Only with Sentinel do clients connect to the replica addresses that a primary lists. In a managed service, they can be private.
-        var replicas = nodes.SelectMany(node => node.Replicas).Select(Node.ParseEndPoint).OfType<EndPoint>();
+        var replicas = nodes
+            .SelectMany(node => node.Replicas)
+            .Select(Node.ParseEndPoint)
+            .OfType<EndPoint>();
         var replicaNodes = await Task.WhenAll(replicas.Select(replica => ReadDirectlyAsync(client, new Node(replica, IsPrimary: false))));
         return new(Sentinel, Sort([.. nodes, .. replicaNodes]));
     }
 
-    private static async Task<Node> ReadDirectlyAsync(DoctorClient client, Node node) => await client.QueryServerAsync<Node>(
-        ClientOptions.ForPrimary(client.Options, node.EndPoint), async server => await new NodeReader(server, client).ReadAsync(node)) ?? node;
+    private static async Task<Node> ReadDirectlyAsync(DoctorClient client, Node node)
+    {
+        var options = ClientOptions.ForPrimary(client.Options, node.EndPoint);
+        var result = await client.QueryServerAsync<Node>(options, async server => await new NodeReader(server, client).ReadAsync(node));
+        return result ?? node;
+    }
 
     private static Node[] Sort(Node[] nodes) => [.. nodes.OrderBy(node => !node.IsPrimary).ThenBy(node => node.Address, StringComparer.Ordinal)];
 }
