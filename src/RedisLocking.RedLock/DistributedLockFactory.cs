@@ -105,9 +105,13 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     /// <summary>Prevents the factory from creating more locks. Locks that are already held remain held until they're disposed.</summary>
     public void Dispose() => _isDisposed = true;
 
-    internal static TimeSpan ValidateDefaultWait(TimeSpan wait, string parameter) => wait >= TimeSpan.Zero && wait <= TimeSpan.FromMinutes(1)
-        ? wait
-        : throw new ArgumentOutOfRangeException(parameter, wait, $"{nameof(DefaultWait)} must be between 0 and 1 min.");
+    internal static TimeSpan ValidateDefaultWait(TimeSpan wait, string parameter)
+    {
+        if (wait < TimeSpan.Zero || wait > TimeSpan.FromMinutes(1))
+            throw new ArgumentOutOfRangeException(parameter, wait, $"{nameof(DefaultWait)} must be between 0 and 1 min.");
+
+        return wait;
+    }
 
     internal bool Uses(ILockProvider locks) => _locks == locks;
 

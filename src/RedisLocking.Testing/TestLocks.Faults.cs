@@ -14,7 +14,7 @@ public sealed partial class TestLocks
     public IDisposable Hold(LockName name) => _store.Faults.Add(new HoldFault(Validate(name), _store.Faults));
 
     /// <summary>Simulates another holder of every lock. See <see cref="Hold(LockName)"/>.</summary>
-    public IDisposable Hold() => _store.Faults.Add(new HoldFault(null, _store.Faults));
+    public IDisposable Hold() => _store.Faults.Add(new HoldFault(name: null, _store.Faults));
 
     /// <summary>
     /// Simulates a store outage, during which acquiring, releasing, upgrading, downgrading, detaching, attaching to and administering the
@@ -26,7 +26,7 @@ public sealed partial class TestLocks
     public IDisposable Fail(LockName name) => _store.Faults.Add(new OutageFault(Validate(name), _store.Faults));
 
     /// <summary>Simulates a store outage for all locks. See <see cref="Fail(LockName)"/>.</summary>
-    public IDisposable Fail() => _store.Faults.Add(new OutageFault(null, _store.Faults));
+    public IDisposable Fail() => _store.Faults.Add(new OutageFault(name: null, _store.Faults));
 
     /// <summary>
     /// Simulates the loss of all leases on a lock. <see cref="ILockLease.Lost"/> is canceled, <see cref="ILockLease.ThrowIfLost"/> throws,
@@ -61,7 +61,7 @@ public sealed partial class TestLocks
     public IDisposable LoseWhenGranted(LockName name) => _store.Faults.Add(new LossFault(Validate(name), _store.Faults));
 
     /// <summary>Causes every lease on any lock to be lost as soon as it's acquired. See <see cref="LoseWhenGranted(LockName)"/>.</summary>
-    public IDisposable LoseWhenGranted() => _store.Faults.Add(new LossFault(null, _store.Faults));
+    public IDisposable LoseWhenGranted() => _store.Faults.Add(new LossFault(name: null, _store.Faults));
 
     /// <summary>
     /// Simulates a deadlock. Another caller holds the lock, as with <see cref="Hold(LockName)"/>, and each request that would wait for it
@@ -80,7 +80,7 @@ public sealed partial class TestLocks
 
     /// <summary>Simulates a slow store for all locks. See <see cref="Delay(LockName, TimeSpan)"/>.</summary>
     /// <inheritdoc cref="Delay(LockName, TimeSpan)"/>
-    public IDisposable Delay(TimeSpan delay) => _store.Faults.Add(new DelayFault(null, Validate(delay), _store.Faults));
+    public IDisposable Delay(TimeSpan delay) => _store.Faults.Add(new DelayFault(name: null, Validate(delay), _store.Faults));
 
     private bool LoseWhere(Func<LockName, bool> matches) => _store.Lose(hold => matches(hold.Name), "the test revoked it");
 

@@ -99,7 +99,7 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
 
     /// <inheritdoc/>
     public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) =>
-        CreateLock(Inner.Mutex(name, ToInnerOptions(options)), null, options);
+        CreateLock(Inner.Mutex(name, ToInnerOptions(options)), conflictingLock: null, options);
 
     /// <inheritdoc/>
     public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) =>
@@ -107,11 +107,11 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
 
     /// <inheritdoc/>
     public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) =>
-        CreateLock(Inner.WriteLock(name, ToInnerOptions(options)), null, options);
+        CreateLock(Inner.WriteLock(name, ToInnerOptions(options)), conflictingLock: null, options);
 
     /// <inheritdoc/>
     public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) =>
-        CreateLock(Inner.Semaphore(name, permits, ToInnerOptions(options)), null, options, isSemaphore: true);
+        CreateLock(Inner.Semaphore(name, permits, ToInnerOptions(options)), conflictingLock: null, options, isSemaphore: true);
 
     /// <inheritdoc/>
     /// <remarks>
@@ -150,8 +150,11 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     /// A session remains valid until it or its provider is closed. Faults apply to its locks as they do to any other lock.
     /// <see cref="Lose()"/> revokes its leases but leaves the session open.
     /// </remarks>
-    public async ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) =>
-        new TestSession(await Inner.OpenSessionAsync(ttl, cancellationToken).ConfigureAwait(false), Inner, _store);
+    public async ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default)
+    {
+        var session = await Inner.OpenSessionAsync(ttl, cancellationToken).ConfigureAwait(false);
+        return new TestSession(session, Inner, _store);
+    }
 
     /// <inheritdoc/>
     public ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) =>

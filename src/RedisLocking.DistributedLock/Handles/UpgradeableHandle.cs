@@ -21,7 +21,8 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
         : base(time)
     {
         _upgradeable = upgradeable;
-        _current = _reader = reader;
+        _reader = reader;
+        _current = reader;
         ForwardLoss(upgradeable);
         ForwardLoss(reader);
     }
@@ -88,7 +89,8 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
 
     private async ValueTask ThrowIfNotUpgradedAsync(ValueTask<bool> upgrade, TimeSpan timeout)
     {
-        if (!await upgrade.ConfigureAwait(false))
+        var isUpgraded = await upgrade.ConfigureAwait(false);
+        if (!isUpgraded)
             throw Acquisition.CreateWaitException(_current.Name, timeout);
     }
 

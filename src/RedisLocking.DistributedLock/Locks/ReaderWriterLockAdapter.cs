@@ -113,6 +113,9 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
     }
 
     private async ValueTask<IDistributedLockUpgradeableHandle> ThrowIfNotAcquiredAsync(
-        ValueTask<IDistributedLockUpgradeableHandle?> acquire, TimeSpan timeout) =>
-        await acquire.ConfigureAwait(false) ?? throw Acquisition.CreateWaitException(_readers.Name, timeout);
+        ValueTask<IDistributedLockUpgradeableHandle?> acquire, TimeSpan timeout)
+    {
+        var handle = await acquire.ConfigureAwait(false);
+        return handle ?? throw Acquisition.CreateWaitException(_readers.Name, timeout);
+    }
 }

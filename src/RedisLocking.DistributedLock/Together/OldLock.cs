@@ -16,9 +16,12 @@ internal sealed class OldLock(
     {
         var requested = TimeProvider.System.GetTimestamp();
         var timeout = wait > MaxTimeout ? MaxTimeout : wait;
-        var handle = BlockedThread.MayBlock
-            ? tryAcquire(timeout, cancellationToken)
-            : await tryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
+        IDistributedSynchronizationHandle? handle;
+        if (BlockedThread.MayBlock)
+            handle = tryAcquire(timeout, cancellationToken);
+        else
+            handle = await tryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
+
         if (handle is null)
             return null;
         if (!RedisHandleState.IsRedisHandle(handle))

@@ -37,7 +37,8 @@ internal sealed class OldProvider(IDistributedLockProvider provider, ILoggerFact
     // Logs in the background, because an exception from the logger would leave the acquired lock without an owner.
     public void WarnOnceOfUnknownVersion(IDistributedSynchronizationHandle handle)
     {
-        if (!Interlocked.Exchange(ref _hasWarned, true))
+        var hasAlreadyWarned = Interlocked.Exchange(ref _hasWarned, true);
+        if (!hasAlreadyWarned)
             _ = Task.Run(() => loggerFactory?.CreateLogger(TogetherLog.Category).CannotWatch(handle.GetType().Assembly.FullName));
     }
 

@@ -9,18 +9,21 @@ namespace RedisLocking.Together;
 /// </summary>
 internal sealed class PolledHandle : PolledLease
 {
+    // The number of polls between the time at which an extension is due and the time at which the lock would expire.
+    private const int PollsBeforeExpiry = 10;
+
     private readonly IDistributedSynchronizationHandle _handle;
     private readonly IReadOnlyCollection<Task<bool>> _calls;
     private readonly Server[] _servers;
 
     // The library schedules its extensions with the system clock. An injected clock that runs ahead would report a held lock as lost.
     public PolledHandle(IDistributedSynchronizationHandle handle, RedisHandleState state)
-        : base(TimeProvider.System, state.Expiry, interval: (state.Expiry - state.Cadence) / 10, pollMayBlock: false)
+        : base(TimeProvider.System, state.Expiry, interval: (state.Expiry - state.Cadence) / PollsBeforeExpiry, pollMayBlock: false)
     {
         _handle = handle;
         _calls = state.Calls;
         _servers = [.. _calls.Select(_ => new Server())];
-        handle.HandleLostToken.UnsafeRegister(_ => Lose(), null);
+        handle.HandleLostToken.UnsafeRegister(_ => Lose(), state: null);
     }
 
     protected override TimeSpan? Poll(TimeSpan previousPoll)

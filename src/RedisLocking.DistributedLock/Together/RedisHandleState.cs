@@ -49,6 +49,12 @@ internal sealed record RedisHandleState(TimeSpan Expiry, TimeSpan Cadence, IRead
 
     private static object? Read(FieldInfo? field, object? owner) => field?.DeclaringType == owner?.GetType() ? field?.GetValue(owner) : null;
 
-    private static TimeSpan? ReadTime(FieldInfo? field, object? owner) =>
-        Read(field, owner) is { } value && value.GetType() == TimeSpanProperty?.DeclaringType ? TimeSpanProperty.GetValue(value) as TimeSpan? : null;
+    private static TimeSpan? ReadTime(FieldInfo? field, object? owner)
+    {
+        var value = Read(field, owner);
+        if (value is null || TimeSpanProperty is null || value.GetType() != TimeSpanProperty.DeclaringType)
+            return null;
+
+        return TimeSpanProperty.GetValue(value) as TimeSpan?;
+    }
 }

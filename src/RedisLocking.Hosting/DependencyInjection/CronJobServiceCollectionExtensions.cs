@@ -40,7 +40,9 @@ public static class CronJobServiceCollectionExtensions
         if (options.Validate() is { } error)
             throw new ArgumentException($"Job '{name}': {error}", nameof(configure));
         var schedule = ParseSchedule(name, cron, options.TimeZone);
-        if (services.Any(service => service.IsKeyedService && service.ServiceType == typeof(CronSchedule) && Equals(service.ServiceKey, name.Value)))
+        var isRegistered = services.Any(
+            service => service.IsKeyedService && service.ServiceType == typeof(CronSchedule) && Equals(service.ServiceKey, name.Value));
+        if (isRegistered)
             throw new ArgumentException($"A job named '{name}' is already registered. Each job needs its own name.", nameof(name));
 
         services.TryAddScoped<TJob>();
@@ -56,8 +58,12 @@ public static class CronJobServiceCollectionExtensions
         var schedulerOptions = services.GetService<IOptions<JobSchedulerOptions>>()?.Value ?? new JobSchedulerOptions();
         var scheduler = CreateScheduler(schedulerOptions.Application, services.GetService<IHostEnvironment>()) with { Schedule = schedule.Text };
         var job = new CronJob(AddPrefix(schedulerOptions.NamePrefix, name), schedule, scheduler, options, work);
-        var distributedJob = new ProviderDependent<IDistributedJob>(services, options.ProviderKey, job.Name, () => services.GetLocks(options.ProviderKey)
-            .Job(job.Name, new JobOptions { MaxAttempts = options.MaxAttempts, Wait = options.Wait, Lease = options.Lease, Scheduler = scheduler }));
+        var distributedJob = new ProviderDependent<IDistributedJob>(services, options.ProviderKey, job.Name, () =>
+        {
+            var locks = services.GetLocks(options.ProviderKey);
+            var jobOptions = new JobOptions { MaxAttempts = options.MaxAttempts, Wait = options.Wait, Lease = options.Lease, Scheduler = scheduler };
+            return locks.Job(job.Name, jobOptions);
+        });
         var metrics = services.GetRequiredService<JobMetrics>();
         var lifetime = services.GetService<IHostApplicationLifetime>();
         return new CronJobHost(job, distributedJob, metrics, lifetime, services.GetTime(), services.GetLogger());

@@ -22,8 +22,11 @@ internal sealed class JobMetrics : IDisposable
     }
 
     /// <summary>Sets the time of a job's last success. Null leaves a known time unchanged, because the store might have lost the record.</summary>
-    public void Report(LockName job, DateTimeOffset? lastSuccess) =>
-        _lastSuccess[job] = lastSuccess?.ToUnixTimeSeconds() ?? _lastSuccess.GetValueOrDefault(job);
+    public void Report(LockName job, DateTimeOffset? lastSuccess)
+    {
+        var unixSeconds = lastSuccess?.ToUnixTimeSeconds() ?? _lastSuccess.GetValueOrDefault(job);
+        _lastSuccess[job] = unixSeconds;
+    }
 
     // Disposing has no effect on a meter that a factory created.
     public void Dispose() => _meter.Dispose();

@@ -11,7 +11,8 @@ public interface ILeadershipStatus
     LockName Election { get; }
 
     /// <summary>
-    /// Gets whether this instance is currently the leader, according to its own clock. To prevent duplicate work, check the fencing token instead.
+    /// Gets a value indicating whether this instance is currently the leader, according to its own clock. To prevent duplicate work, check the
+    /// fencing token instead.
     /// </summary>
     bool IsLeader { get; }
 

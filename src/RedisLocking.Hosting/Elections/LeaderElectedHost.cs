@@ -50,7 +50,8 @@ internal sealed class LeaderElectedHost(
         {
             while (!election.IsContainerDisposed)
             {
-                if (await CampaignAsync(stoppingToken).ConfigureAwait(false) is { } leadership)
+                var leadership = await CampaignAsync(stoppingToken).ConfigureAwait(false);
+                if (leadership is not null)
                     await LeadAsync(leadership, stoppingToken).ConfigureAwait(false);
             }
         }
@@ -97,7 +98,8 @@ internal sealed class LeaderElectedHost(
             }
 
             _backoff.ReportLeadership(Time.GetElapsedTime(startedAt));
-            if (leadership.Lost.IsCancellationRequested && failure is (null or OperationCanceledException or LockLostException))
+            var stoppedBecauseOfLoss = leadership.Lost.IsCancellationRequested && failure is (null or OperationCanceledException or LockLostException);
+            if (stoppedBecauseOfLoss)
             {
                 logger.Lost(election.Name, leadership.FencingToken, _name);
                 return;
@@ -123,7 +125,8 @@ internal sealed class LeaderElectedHost(
     private async Task<Exception?> RunServiceAsync(ILeadership leadership, CancellationToken stoppingToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, stoppingToken);
-        using var slowStopWarning = new SlowStopWarning(() => logger.IgnoresCancellation(election.Name, _name, SlowStopWarning.GracePeriod), Time, stop.Token);
+        using var slowStopWarning = new SlowStopWarning(
+            () => logger.IgnoresCancellation(election.Name, _name, SlowStopWarning.GracePeriod), Time, stop.Token);
         try
         {
             await service.ExecuteAsync(leadership, stop.Token).ConfigureAwait(false);

@@ -25,8 +25,8 @@ public sealed class LeaderElectionOptions
     public object? ProviderKey { get; set; }
 
     /// <summary>
-    /// Gets or sets whether this instance campaigns only after <c>ApplicationStarted</c>. Set it to false if application startup waits for the
-    /// election or never completes.
+    /// Gets or sets a value indicating whether this instance campaigns only after <c>ApplicationStarted</c>. Set it to false if application
+    /// startup waits for the election or never completes.
     /// </summary>
     /// <value>The default is true.</value>
     public bool WaitsForApplicationStart { get; set; } = true;

@@ -42,7 +42,8 @@ internal sealed class CronJobHost(
             logger.JobMayHaveQuartzWeekday(job.Name, weekday);
         if (job.Schedule.AwsEquivalent is { } equivalent)
             logger.JobMayHaveAwsExpression(job.Name, equivalent);
-        if (await job.Work.CheckAsync().ConfigureAwait(false) is { } failure)
+        var failure = await job.Work.CheckAsync().ConfigureAwait(false);
+        if (failure is not null)
             logger.JobCannotBeCreatedYet(job.Name, failure);
     }
 
@@ -87,6 +88,7 @@ internal sealed class CronJobHost(
         }
         catch (Exception failure) when (stoppingToken.IsCancellationRequested || failure == _attempt?.Failure)
         {
+            // Either the application is stopping, or the job's code failed and the attempt has already logged the exception.
             return TimeSpan.Zero;
         }
         catch (Exception) when (distributedJob.IsContainerDisposed)

@@ -26,8 +26,8 @@ public sealed class CronJobOptions
     public object? ProviderKey { get; set; }
 
     /// <summary>
-    /// Gets or sets whether the job runs only after <c>ApplicationStarted</c>. Set it to false if application startup waits for the job or never
-    /// completes.
+    /// Gets or sets a value indicating whether the job runs only after <c>ApplicationStarted</c>. Set it to false if application startup waits for
+    /// the job or never completes.
     /// </summary>
     /// <value>The default is true.</value>
     public bool WaitsForApplicationStart { get; set; } = true;

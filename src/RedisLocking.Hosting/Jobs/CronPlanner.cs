@@ -63,8 +63,15 @@ internal sealed class CronPlanner(JobScheduler scheduler, CronSchedule schedule,
     /// Determines whether the occurrence became due before the last run completed. A run of a previous schedule is ignored, because this instance
     /// might have found and completed that run only when it woke up for the occurrence.
     /// </summary>
-    private bool WasDueDuringRun(DateTimeOffset occurrence, JobStatus status) =>
-        occurrence < status.LastSuccess && (status is not { StartedBy.Schedule: not null, LastCompleted: { } completed } || schedule.Contains(completed));
+    private bool WasDueDuringRun(DateTimeOffset occurrence, JobStatus status)
+    {
+        var wasDueBeforeCompletion = occurrence < status.LastSuccess;
+        if (!wasDueBeforeCompletion)
+            return false;
+
+        var wasRunOfOtherSchedule = status is { StartedBy.Schedule: not null, LastCompleted: { } completed } && !schedule.Contains(completed);
+        return !wasRunOfOtherSchedule;
+    }
 
     /// <summary>
     /// Determines whether this instance is responsible for an incomplete run. A deployment that changes the schedule can interrupt a run of the

@@ -21,9 +21,7 @@ internal sealed class CronSchedule
         _fields = expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         _expression = ParseExpression(expression, _fields);
         _zone = FindZone(zone);
-        _isInterval = _fields is [var name]
-            ? name.ToUpperInvariant() is "@HOURLY" or "@EVERY_MINUTE" or "@EVERY_SECOND"
-            : _fields[..^3].Any(static field => field.AsSpan().ContainsAny("*?-/"));
+        _isInterval = IsInterval(_fields);
 
         var written = $"{string.Join(' ', _fields)} ({zone.Trim()})";
         Text = written.Length <= JobScheduler.MaxLength ? written : $"{_expression} ({zone.Trim()})";
@@ -36,8 +34,7 @@ internal sealed class CronSchedule
     /// Gets the weekday field if the expression appears to be in the Quartz format and the field contains a number, or else null. In Quartz,
     /// 1 is Sunday, but in cron, it's Monday.
     /// </summary>
-    public string? NumberedWeekday =>
-        _fields is [_, _, _, "?", _, var weekday] && weekday.Split(',').Any(static item => item.Split('#', '/')[0].Any(char.IsDigit)) ? weekday : null;
+    public string? NumberedWeekday => _fields is [_, _, _, "?", _, var weekday] && HasNumberedDay(weekday) ? weekday : null;
 
     /// <summary>Gets the equivalent five-field expression if this one is in the AWS format, or null if it isn't.</summary>
     public string? AwsEquivalent => IsAwsFormat(_fields) ? string.Join(' ', _fields[..5]).Replace('?', '*') : null;
@@ -161,6 +158,18 @@ internal sealed class CronSchedule
 
     // AWS has six fields with the year last, and requires '?' for either the day or the weekday. Here, those positions are the hour and the month.
     private static bool IsAwsFormat(string[] fields) => fields is [_, _, "?", _, _, _] or [_, _, _, _, "?", _];
+
+    // An expression is an interval if one of its time fields, which precede the three date fields, has a wildcard, a range or a step.
+    private static bool IsInterval(string[] fields)
+    {
+        if (fields is [var name])
+            return name.ToUpperInvariant() is "@HOURLY" or "@EVERY_MINUTE" or "@EVERY_SECOND";
+
+        return fields[..^3].Any(static field => field.AsSpan().ContainsAny("*?-/"));
+    }
+
+    // The number after '#' or '/' is an ordinal or a step, and not a day.
+    private static bool HasNumberedDay(string weekdayField) => weekdayField.Split(',').Any(static item => item.Split('#', '/')[0].Any(char.IsDigit));
 
     private static TimeZoneInfo FindZone(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name.Trim(), out var zone)
         ? zone

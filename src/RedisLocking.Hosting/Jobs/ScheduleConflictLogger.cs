@@ -21,17 +21,18 @@ internal sealed class ScheduleConflictLogger(LockName job, JobScheduler schedule
             logger.JobDrops(job, dropped);
         if (step.UncertainOccurrence is { } uncertain)
             logger.JobMayRunExtra(job, uncertain);
-        if (step.OtherApplication is { } application && TryStartInterval(ref _applicationReported))
+        if (step.OtherApplication is { } application && IsWarningDue(_applicationReported))
+        {
+            _applicationReported = time.GetTimestamp();
             logger.JobHasTwoApplications(job, JobSchedulers.GetDisplayName(scheduler), JobSchedulers.GetDisplayName(application));
-        if (step.OtherSchedule is { } schedule && TryStartInterval(ref _scheduleReported))
+        }
+
+        if (step.OtherSchedule is { } schedule && IsWarningDue(_scheduleReported))
+        {
+            _scheduleReported = time.GetTimestamp();
             logger.JobHasTwoSchedules(job, scheduler.Schedule, schedule);
+        }
     }
 
-    private bool TryStartInterval(ref long? reported)
-    {
-        if (reported is { } last && time.GetElapsedTime(last) < MinWarningInterval)
-            return false;
-        reported = time.GetTimestamp();
-        return true;
-    }
+    private bool IsWarningDue(long? lastWarnedAt) => lastWarnedAt is not { } timestamp || time.GetElapsedTime(timestamp) >= MinWarningInterval;
 }

@@ -64,9 +64,19 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
 
     private static DateTimeOffset Later(DateTimeOffset first, DateTimeOffset? second) => second > first ? second.Value : first;
 
+    /// <summary>Returns the time since which the recorded schedule applies. Without one, returns the last occurrence or the registration time.</summary>
+    private static DateTimeOffset? GetRecordedStart(JobStatus status)
+    {
+        if (status.ScheduledSince is { } scheduledSince)
+            return scheduledSince;
+
+        return status.LastStarted ?? status.Registered;
+    }
+
     private Reconciliation ReconcileFirst(JobStatus status, DateTimeOffset start)
     {
-        var previous = status.Scheduler ?? (status.StartedBy is { Schedule: not null } starter ? starter : null);
+        var scheduledStarter = status.StartedBy is { Schedule: not null } starter ? starter : null;
+        var previous = status.Scheduler ?? scheduledStarter;
         var result = FindUnknownRun(status) is { } unknownRun
             ? ReconcileWithUnknownRun(status, unknownRun, start)
             : ReconcileWithRecordedSchedule(previous?.Schedule, status, start);
@@ -86,14 +96,17 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
 
     private Reconciliation ReconcileWithRecordedSchedule(string? previousSchedule, JobStatus status, DateTimeOffset start)
     {
-        var from = Earlier(Seconds.Floor(status.ScheduledSince ?? status.LastStarted ?? status.Registered ?? start), start);
+        var from = Earlier(Seconds.Floor(GetRecordedStart(status) ?? start), start);
         if (previousSchedule is null || schedule.IsSameAs(previousSchedule))
             return CreateResult(status, from) with { UncertainOccurrence = FindUncertainOccurrence(status, from, start) };
 
         var previous = CronSchedule.TryParseText(previousSchedule);
         var since = previous is null ? start : FindCommonStart(previous, from, start);
-        var dropped = previous?.Between(Later(from, status.LastStarted), start).Take(MaxCompared)
-            .Where(time => time <= since || !schedule.Contains(time)).Cast<DateTimeOffset?>().FirstOrDefault();
+        var dropped = previous?.Between(Later(from, status.LastStarted), start)
+            .Take(MaxCompared)
+            .Where(time => time <= since || !schedule.Contains(time))
+            .Cast<DateTimeOffset?>()
+            .FirstOrDefault();
         return CreateResult(status, since) with { PreviousSchedule = previousSchedule, DroppedOccurrence = dropped ?? FindDroppedOccurrence(status, since) };
     }
 
@@ -151,8 +164,10 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
             return result with { OtherApplication = application };
 
         var otherSchedule = Array.Find(schedulers, other => other.Schedule is { } text && !schedule.IsSameAs(text))?.Schedule;
-        var hasUnknownSchedule = isNewRun && unknownRun is not null;
-        return result with { OtherSchedule = otherSchedule ?? (hasUnknownSchedule ? Unknown : null) };
+        if (otherSchedule is null && isNewRun && unknownRun is not null)
+            otherSchedule = Unknown;
+
+        return result with { OtherSchedule = otherSchedule };
     }
 
     /// <summary>Returns the scheduler of the last run. A manual run, which has no schedule, is ignored unless it ran an occurrence of this one.</summary>
@@ -167,8 +182,14 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     /// Returns the time of the last run if that run has no scheduler and isn't an occurrence of this schedule. Such a run is the only evidence of an
     /// older process that has a different schedule.
     /// </summary>
-    private DateTimeOffset? FindUnknownRun(JobStatus status) =>
-        status is { StartedBy: null, LastStarted: { } started } && !(started <= status.ScheduledSince) && !schedule.Contains(started) ? started : null;
+    private DateTimeOffset? FindUnknownRun(JobStatus status)
+    {
+        if (status is not { StartedBy: null, LastStarted: { } started })
+            return null;
+
+        var precedesRecordedSchedule = started <= status.ScheduledSince;
+        return precedesRecordedSchedule || schedule.Contains(started) ? null : started;
+    }
 
     private Reconciliation CreateResult(JobStatus status, DateTimeOffset since) =>
         new(since, MustRecord: status.Scheduler != scheduler || status.ScheduledSince != since);

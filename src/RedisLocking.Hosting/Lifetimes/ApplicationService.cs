@@ -53,7 +53,8 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
 
         // Cancel asynchronously, so that the cleanup of the application's work doesn't delay the event's other callbacks.
-        var registration = (application?.ApplicationStopping ?? default).UnsafeRegister(_ => _ = stopping.CancelAsync(), state: null);
+        var applicationStopping = application?.ApplicationStopping ?? CancellationToken.None;
+        var registration = applicationStopping.UnsafeRegister(_ => _ = stopping.CancelAsync(), state: null);
         await using (registration.ConfigureAwait(false))
         {
             await _started.Task.WaitAsync(stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -13,8 +13,8 @@ internal sealed class ProviderDependent<T>(IServiceProvider services, object? ke
     public bool IsCreated => _value is not null;
 
     /// <summary>
-    /// Gets whether the service container is disposed. If a host is disposed without <c>StopAsync</c>, the container can dispose the provider
-    /// before the background services that use it are canceled.
+    /// Gets a value indicating whether the service container is disposed. If a host is disposed without <c>StopAsync</c>, the container can dispose
+    /// the provider before the background services that use it are canceled.
     /// </summary>
     public bool IsContainerDisposed
     {

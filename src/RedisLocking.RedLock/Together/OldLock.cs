@@ -14,9 +14,12 @@ internal sealed class OldLock(IDistributedLockFactory factory, LockName name, Ti
     {
         var waitTime = wait == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : wait;
         var requested = time.GetTimestamp();
-        var redLock = BlockedThread.MayBlock
-            ? Create(waitTime, cancellationToken)
-            : await factory.CreateLockAsync(OldNames.GetOriginalName(name), expiry, waitTime, RetryTime, cancellationToken).ConfigureAwait(false);
+        IRedLock redLock;
+        if (BlockedThread.MayBlock)
+            redLock = Create(waitTime, cancellationToken);
+        else
+            redLock = await factory.CreateLockAsync(OldNames.GetOriginalName(name), expiry, waitTime, RetryTime, cancellationToken).ConfigureAwait(false);
+
         if (redLock.IsAcquired)
             return new PolledRedLock(redLock, expiry, time).Start(requested);
 

@@ -9,8 +9,10 @@ namespace RedisLocking.Together;
 /// </summary>
 /// <remarks>The properties of RedLock.net's own class only read fields. Any other implementation is application code, which might block.</remarks>
 internal sealed class PolledRedLock(IRedLock redLock, TimeSpan expiry, TimeProvider time)
-    : PolledLease(time, expiry, interval: expiry / 10, pollMayBlock: redLock is not RedLockNet.SERedis.RedLock)
+    : PolledLease(time, expiry, interval: expiry / PollsPerExpiry, pollMayBlock: redLock is not RedLockNet.SERedis.RedLock)
 {
+    private const int PollsPerExpiry = 10;
+
     private int _extensions = redLock.ExtendCount;
 
     protected override TimeSpan? Poll(TimeSpan previousPoll)

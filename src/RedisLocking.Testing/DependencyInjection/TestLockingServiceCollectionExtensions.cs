@@ -35,12 +35,18 @@ public static class TestLockingServiceCollectionExtensions
         services.AddSingleton<Func<IServiceProvider, IAnswerStore>>(static provider => provider.GetRequiredService<TestLocks>().Answers);
 
         // A container disposes objects that its factories created, but not objects that were passed to it.
-        return locks is not null
-            ? services.AddSingleton(locks).AddSingleton<ILockProvider>(locks).AddSingleton(locks.Administration)
-            : services
-                .AddSingleton(provider => TestLocks.Create(provider))
-                .AddSingleton<ILockProvider>(provider => provider.GetRequiredService<TestLocks>())
-                .AddSingleton(provider => provider.GetRequiredService<TestLocks>().Administration);
+        if (locks is not null)
+        {
+            return services
+                .AddSingleton(locks)
+                .AddSingleton<ILockProvider>(locks)
+                .AddSingleton(locks.Administration);
+        }
+
+        return services
+            .AddSingleton(provider => TestLocks.Create(provider))
+            .AddSingleton<ILockProvider>(provider => provider.GetRequiredService<TestLocks>())
+            .AddSingleton(provider => provider.GetRequiredService<TestLocks>().Administration);
     }
 
     /// <summary>Registers a <see cref="TestLocks"/> as a keyed service. Each key has separate locks. See <see cref="AddTestLocking"/>.</summary>
@@ -55,11 +61,17 @@ public static class TestLockingServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(key);
         services.RemoveAllKeyed<ILockProvider>(key);
         services.RemoveAllKeyed<ILockAdministration>(key);
-        return locks is not null
-            ? services.AddKeyedSingleton(key, locks).AddKeyedSingleton<ILockProvider>(key, locks).AddKeyedSingleton(key, locks.Administration)
-            : services
-                .AddKeyedSingleton(key, (provider, _) => TestLocks.Create(provider))
-                .AddKeyedSingleton<ILockProvider>(key, (provider, _) => provider.GetRequiredKeyedService<TestLocks>(key))
-                .AddKeyedSingleton(key, (provider, _) => provider.GetRequiredKeyedService<TestLocks>(key).Administration);
+        if (locks is not null)
+        {
+            return services
+                .AddKeyedSingleton(key, locks)
+                .AddKeyedSingleton<ILockProvider>(key, locks)
+                .AddKeyedSingleton(key, locks.Administration);
+        }
+
+        return services
+            .AddKeyedSingleton(key, (provider, _) => TestLocks.Create(provider))
+            .AddKeyedSingleton<ILockProvider>(key, (provider, _) => provider.GetRequiredKeyedService<TestLocks>(key))
+            .AddKeyedSingleton(key, (provider, _) => provider.GetRequiredKeyedService<TestLocks>(key).Administration);
     }
 }

@@ -10,6 +10,9 @@ internal sealed class CandidateLock(LockName name, Func<IElection> newCandidate,
     public async ValueTask<ILockLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) =>
         await newCandidate().TryCampaignAsync(value, wait, cancellationToken).ConfigureAwait(false);
 
-    public async ValueTask<ILockLease> AcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) =>
-        await TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false) ?? throw new LockConflictException(name, wait);
+    public async ValueTask<ILockLease> AcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default)
+    {
+        var lease = await TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
+        return lease ?? throw new LockConflictException(name, wait);
+    }
 }

@@ -47,7 +47,7 @@ internal sealed class TestElection(LockName name, Func<IElection> createInner, T
                 reported = change.Leader;
                 yield return next;
 
-                // Otherwise, a read that starts during an outage could be reported just after it.
+                // Check again before the next read, because a read that starts during an outage could otherwise be reported just after it.
                 if (store.Faults.Find<OutageFault>(Name) is not null)
                     break;
             }
@@ -70,8 +70,12 @@ internal sealed class TestElection(LockName name, Func<IElection> createInner, T
 
     private async ValueTask WaitUntilAvailableAsync(CancellationToken cancellationToken)
     {
-        while (await store.SimulateCallAsync([Name], cancellationToken).ConfigureAwait(false) is { Outage: var outage })
+        while (true)
         {
+            var failure = await store.SimulateCallAsync([Name], cancellationToken).ConfigureAwait(false);
+            if (failure is not { Outage: var outage })
+                return;
+
             var recovered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             outage.RunWhenOver(recovered.SetResult);
             await recovered.Task.WaitAsync(cancellationToken).ConfigureAwait(false);

@@ -19,15 +19,20 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
     {
         return new([Wait(name, "another lock"), Wait("another lock", name)]);
 
-        static LockWait Wait(LockName wanted, LockName held) => new(wanted, [held], Owner: null, Environment.MachineName, Environment.ProcessId, TimeSpan.Zero);
+        static LockWait Wait(LockName wanted, LockName held) =>
+            new(wanted, [held], Owner: null, Environment.MachineName, Environment.ProcessId, TimeSpan.Zero);
     }
 
     /// <summary>Acquires a lock if it's available. For a semaphore, acquires all available permits.</summary>
     /// <param name="conflictingLock">A lock that excludes the one that the code under test will request.</param>
     public async ValueTask AcquireAsync(IDistributedLock conflictingLock)
     {
-        while (await conflictingLock.TryAcquireAsync(TimeSpan.Zero).ConfigureAwait(false) is { } lease)
+        while (true)
         {
+            var lease = await conflictingLock.TryAcquireAsync(TimeSpan.Zero).ConfigureAwait(false);
+            if (lease is null)
+                return;
+
             if (!TryAdd(lease))
             {
                 await LockLease.ReleaseUnusedAsync(lease).ConfigureAwait(false);
@@ -42,7 +47,10 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
         if (HasLeaseOf(reader.Name))
             return;
         var lease = await reader.TryAcquireAsync(TimeSpan.Zero).ConfigureAwait(false);
-        if (lease is not null && !TryAdd(lease))
+        if (lease is null)
+            return;
+
+        if (!TryAdd(lease))
             await lease.DisposeAsync().ConfigureAwait(false);
     }
 
@@ -60,6 +68,7 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
             _ = LockLease.ReleaseUnusedAsync(lease).AsTask();
     }
 
+    /// <summary>Adds a lease to those of the simulated holder. Returns false if the fault has been removed.</summary>
     private bool TryAdd(ILockLease lease)
     {
         lock (_gate)

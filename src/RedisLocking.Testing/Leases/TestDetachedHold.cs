@@ -20,8 +20,9 @@ internal sealed class TestDetachedHold(DetachedGrant grant, TestStore store) : I
     public bool Revoke(string reason)
     {
         // Convert it to a regular lease first, because a release through the handle would honor MinHold.
-        if (_inner.HoldAsync().AsTask() is { IsCompletedSuccessfully: true } attached)
-            _ = LockLease.ReleaseUnusedAsync(attached.Result).AsTask();
+        var attaching = _inner.HoldAsync().AsTask();
+        if (attaching.IsCompletedSuccessfully)
+            _ = LockLease.ReleaseUnusedAsync(attaching.Result).AsTask();
         return store.EndDetached(LeaseId, LockEventKind.Lost);
     }
 }

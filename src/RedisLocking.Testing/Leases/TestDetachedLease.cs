@@ -50,7 +50,8 @@ internal class TestDetachedLease(DetachedGrant grant, TestStore store) : IDetach
         await SimulateCallAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            return store.Attach(await Inner.HoldAsync(cancellationToken).ConfigureAwait(false));
+            var attached = await Inner.HoldAsync(cancellationToken).ConfigureAwait(false);
+            return store.Attach(attached);
         }
         catch (LockLostException)
         {

@@ -115,7 +115,8 @@ internal class TestLease : LockLease, ITestHold
     {
         try
         {
-            completion.SetResult(await ReleaseCoreAsync().ConfigureAwait(false));
+            var wasHeld = await ReleaseCoreAsync().ConfigureAwait(false);
+            completion.SetResult(wasHeld);
         }
         catch (LockUnavailableException unavailable)
         {
@@ -131,7 +132,8 @@ internal class TestLease : LockLease, ITestHold
         // The alarm can be late, so check the clock to determine whether the lease has already expired.
         var expired = IsExpired();
         var keepsMinHold = !expired && !IsUnused;
-        if (await _store.SimulateCallAsync([Name], CancellationToken.None).ConfigureAwait(false) is { } failure)
+        var callResult = await _store.SimulateCallAsync([Name], CancellationToken.None).ConfigureAwait(false);
+        if (callResult is { } failure)
         {
             _store.History.Add(LockEventKind.Unavailable, Name, FencingToken);
             failure.Outage.RunWhenOver(() => ReleaseInner(keepsMinHold));
@@ -146,7 +148,11 @@ internal class TestLease : LockLease, ITestHold
     // A release in the in-memory provider never fails, and completes synchronously.
     private void ReleaseInner(bool keepsMinHold)
     {
-        _ = keepsMinHold ? _inner.DisposeAsync().AsTask() : ReleaseUnusedAsync(_inner).AsTask();
+        if (keepsMinHold)
+            _ = _inner.DisposeAsync().AsTask();
+        else
+            _ = ReleaseUnusedAsync(_inner).AsTask();
+
         if (LeaseId.StartsWith(LeaseIdText.Detached, StringComparison.Ordinal))
             _store.LoseOthersAttached(LeaseId, except: this);
     }

@@ -34,11 +34,13 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
         if (_store.Faults.Find<HoldFault>(Name) is { } otherHolder)
         {
             await otherHolder.AcquireReadLeaseAsync(_store.Inner.ReadLock(Name)).ConfigureAwait(false);
-            wait = otherHolder.IsDeadlock ? TimeSpan.Zero : wait;
+            if (otherHolder.IsDeadlock)
+                wait = TimeSpan.Zero;
         }
 
         _store.AddInnerLeasesToFlow();
-        if (await granted.TryUpgradeAsync(wait, cancellationToken).ConfigureAwait(false) is { } writer)
+        var writer = await granted.TryUpgradeAsync(wait, cancellationToken).ConfigureAwait(false);
+        if (writer is not null)
             return await ExchangeAsync(writer, LockMode.Write).ConfigureAwait(false);
 
         _store.History.Add(LockEventKind.Refused, Name);
@@ -49,7 +51,8 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
     {
         ThrowIfLost();
         await _store.SimulateCallAndRecordOutageAsync([Name], FencingToken, cancellationToken).ConfigureAwait(false);
-        return await ExchangeAsync(await granted.DowngradeAsync(cancellationToken).ConfigureAwait(false), LockMode.Read).ConfigureAwait(false);
+        var reader = await granted.DowngradeAsync(cancellationToken).ConfigureAwait(false);
+        return await ExchangeAsync(reader, LockMode.Read).ConfigureAwait(false);
     }
 
     private async ValueTask<ILockLease> ExchangeAsync(ILockLease next, LockMode mode)

@@ -64,7 +64,8 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     /// <exception cref="LockUnavailableException">The store does not respond.</exception>
     public async ValueTask SimulateCallOrThrowAsync(IReadOnlyList<LockName> names, CancellationToken cancellationToken)
     {
-        if (await SimulateCallAsync(names, cancellationToken).ConfigureAwait(false) is { } failure)
+        var callResult = await SimulateCallAsync(names, cancellationToken).ConfigureAwait(false);
+        if (callResult is { } failure)
             throw Unavailable(failure.Name);
     }
 
@@ -75,7 +76,8 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     /// <exception cref="LockUnavailableException">The store does not respond.</exception>
     public async ValueTask SimulateCallAndRecordOutageAsync(IReadOnlyList<LockName> names, FencingToken? token, CancellationToken cancellationToken)
     {
-        if (await SimulateCallAsync(names, cancellationToken).ConfigureAwait(false) is not { } failure)
+        var callResult = await SimulateCallAsync(names, cancellationToken).ConfigureAwait(false);
+        if (callResult is not { } failure)
             return;
 
         History.Add(LockEventKind.Unavailable, failure.Name, token);
@@ -122,7 +124,8 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     /// <returns><see langword="false"/> if it was already recorded; otherwise, <see langword="true"/>.</returns>
     public bool EndDetached(string leaseId, LockEventKind eventKind)
     {
-        if (RemoveDetached(leaseId) is not { } ended)
+        var ended = RemoveDetached(leaseId);
+        if (ended is null)
             return false;
 
         History.Add(eventKind, ended.Name, ended.FencingToken);

@@ -37,7 +37,8 @@ internal sealed class TestJointLock(TestLock[] locks, IDistributedLock inner, Te
             foreach (var part in locks)
                 await part.AcquireForSimulatedHolderAsync().ConfigureAwait(false);
 
-            return Grant(await inner.AcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false));
+            var lease = await inner.AcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+            return Grant(lease);
         }
         catch (LockConflictException conflict)
         {

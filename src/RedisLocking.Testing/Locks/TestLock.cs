@@ -54,7 +54,8 @@ internal sealed class TestLock(
             await store.SimulateCallOrThrowAsync([Name], cancellationToken).ConfigureAwait(false);
             await AcquireForSimulatedHolderAsync().ConfigureAwait(false);
 
-            if (await AcquireInnerAsync(GetRemainingWait(wait, startedAt), onConflict, cancellationToken).ConfigureAwait(false) is { } granted)
+            var granted = await AcquireInnerAsync(GetRemainingWait(wait, startedAt), onConflict, cancellationToken).ConfigureAwait(false);
+            if (granted is not null)
                 return Grant(granted);
 
             store.History.Add(LockEventKind.Refused, Name);
@@ -74,14 +75,16 @@ internal sealed class TestLock(
 
     private async ValueTask<ILockLease?> AcquireInnerAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        if (wait != TimeSpan.Zero && !IsCampaign && store.Faults.Find<HoldFault>(Name) is { IsDeadlock: true })
+        var isDeadlockVictim = wait != TimeSpan.Zero && !IsCampaign && store.Faults.Find<HoldFault>(Name) is { IsDeadlock: true };
+        if (isDeadlockVictim)
             return onConflict == OnConflict.Throw ? throw HoldFault.CreateDeadlockException(Name) : null;
 
         if (Rules.Searches(wait))
             store.AddInnerLeasesToFlow();
-        return onConflict == OnConflict.Throw
-            ? await inner.AcquireAsync(wait, cancellationToken).ConfigureAwait(false)
-            : await inner.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
+        if (onConflict == OnConflict.Throw)
+            return await inner.AcquireAsync(wait, cancellationToken).ConfigureAwait(false);
+
+        return await inner.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
     }
 
     // As with a real store, the simulated delay counts toward the wait.
