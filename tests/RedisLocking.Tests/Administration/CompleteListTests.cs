@@ -7,7 +7,7 @@ namespace RedisLocking.Tests.Administration;
 [Tier.System]
 public sealed class CompleteListTests
 {
-    private static readonly LeaseOptions Lasting = new() { Ttl = TimeSpan.FromMinutes(10) };
+    private static readonly LeaseOptions LongLease = new() { Ttl = TimeSpan.FromMinutes(10) };
 
     [Theory]
     [InlineData("redis-cloud-sharded")]
@@ -47,7 +47,7 @@ public sealed class CompleteListTests
             {
                 var slot = await cluster.GetSlotAsync(name);
                 await UntilNodesAgreeAsync(cluster);
-                await cluster.MigrateSlotAsync(slot, await OtherNodeAsync(cluster, name));
+                await cluster.MigrateSlotAsync(slot, await GetOtherNodeAsync(cluster, name));
                 moves++;
             }
         }
@@ -63,14 +63,15 @@ public sealed class CompleteListTests
     {
         await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromMinutes(1));
         using var locks = Open(cluster.ConnectionString);
-        using var impatient = Providers.Open(cluster.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(4));
+        using var shortDeadlineLocks = Providers.Open(cluster.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(4));
         var names = await HoldAsync(locks, 10);
         var slot = await cluster.GetSlotAsync(names[0]);
-        var migration = await cluster.BeginMigrationAsync(slot, await OtherNodeAsync(cluster, names[0]));
+        var migration = await cluster.BeginMigrationAsync(slot, await GetOtherNodeAsync(cluster, names[0]));
         await migration.MoveKeysAsync();
 
         var listing = ListAsync(locks);
-        (await Should.ThrowAsync<LockUnavailableException>(() => ListAsync(impatient))).Message.ShouldContain($"hash slot {slot}, because it is being moved");
+        (await Should.ThrowAsync<LockUnavailableException>(() => ListAsync(shortDeadlineLocks)))
+            .Message.ShouldContain($"hash slot {slot}, because it is being moved");
         await migration.FinishAsync();
 
         (await listing.WithTestTimeout()).ShouldBe(names, ignoreOrder: true);
@@ -118,7 +119,7 @@ public sealed class CompleteListTests
         var rest = await ListAsync(locks, $"-.{step.Items[0].Text}");
 
         rest.Count.ShouldBeLessThan(200);
-        rest.Union(step.Items[1].Texts.Select(key => key![7..^1])).ShouldBe(names, ignoreOrder: true);
+        rest.Union(step.Items[1].Texts.Select(key => key!["locks:{".Length..^1])).ShouldBe(names, ignoreOrder: true);
         (await ListAsync(locks, $"{new string('a', 40)}.17")).ShouldBe(names, ignoreOrder: true);
     }
 
@@ -146,7 +147,7 @@ public sealed class CompleteListTests
     private static async Task<string[]> HoldAsync(RedisLockProvider locks, int count)
     {
         string[] names = [.. Enumerable.Range(0, count).Select(number => $"order:{number}")];
-        await Task.WhenAll(names.Select(name => locks.Mutex(name, Lasting).AcquireAsync(TimeSpan.Zero).AsTask()));
+        await Task.WhenAll(names.Select(name => locks.Mutex(name, LongLease).AcquireAsync(TimeSpan.Zero).AsTask()));
         return names;
     }
 
@@ -165,15 +166,28 @@ public sealed class CompleteListTests
 
     // A node that imports a slot before it has the other node's epoch can lose the slot again because of a stale gossip message.
     private static Task UntilNodesAgreeAsync(RedisCluster cluster) => Eventually.BecomesTrueAsync(
-        async () => (await EpochsAndSlotsAsync(cluster.Nodes[0])).SequenceEqual(await EpochsAndSlotsAsync(cluster.Nodes[1])), "the nodes agree");
+        async () =>
+        {
+            var firstView = await GetEpochsAndSlotsAsync(cluster.Nodes[0]);
+            var secondView = await GetEpochsAndSlotsAsync(cluster.Nodes[1]);
+            return firstView.SequenceEqual(secondView);
+        },
+        "the nodes agree");
 
-    private static async Task<IEnumerable<string>> EpochsAndSlotsAsync(RedisServer node) =>
-        (await node.CliAsync("CLUSTER", "NODES")).Text!.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+    private static async Task<IEnumerable<string>> GetEpochsAndSlotsAsync(RedisServer node)
+    {
+        const int IdField = 0, EpochField = 6, FirstSlotField = 8;
+        var reply = await node.CliAsync("CLUSTER", "NODES");
+        return reply.Text!.Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => line.Split(' '))
-            .Select(fields => string.Join(' ', [fields[0], fields[6], .. fields[8..]]))
+            .Select(fields => string.Join(' ', [fields[IdField], fields[EpochField], .. fields[FirstSlotField..]]))
             .Order(StringComparer.Ordinal);
+    }
 
     // Gossip might not have propagated the last move to every node yet, so check which node has the key.
-    private static async Task<RedisServer> OtherNodeAsync(RedisCluster cluster, string name) =>
-        cluster.Nodes[(await cluster.Nodes[0].CliAsync("KEYS", $"locks:{{{name}}}")).Items.Count];
+    private static async Task<RedisServer> GetOtherNodeAsync(RedisCluster cluster, string name)
+    {
+        var keysOnFirstNode = await cluster.Nodes[0].CliAsync("KEYS", $"locks:{{{name}}}");
+        return keysOnFirstNode.Items.Count == 0 ? cluster.Nodes[0] : cluster.Nodes[1];
+    }
 }

@@ -12,12 +12,13 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     private const string Name = "document:42";
     private const string Key = "locks:{document:42}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     // Renewals occur every 20 minutes, so a holder that detects the loss sooner must have been notified.
     private static readonly TimeSpan Ttl = TimeSpan.FromHours(1);
 
-    private Peer _administrator = null!, _peer = null!;
+    private Peer _administrator = null!;
+    private Peer _peer = null!;
 
     public override async ValueTask InitializeAsync()
     {
@@ -64,18 +65,20 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     public async Task Waiters_acquire_the_lock_after_a_forced_release_and_ignore_its_notification(string kind)
     {
         var lease = await _peer.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = _peer.Locks.ConflictingLock(kind, Name).AcquireAsync(Long).AsTask();
-        var other = _administrator.Locks.ConflictingLock(kind, Name).AcquireAsync(Long).AsTask();
+        var waiting = _peer.Locks.ConflictingLock(kind, Name).AcquireAsync(LongWait).AsTask();
+        var other = _administrator.Locks.ConflictingLock(kind, Name).AcquireAsync(LongWait).AsTask();
         await Server.UntilQueuedAsync(Key, entries: kind == "mutex" ? 1 : 2);
 
         var forced = (await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();
 
         await lease.Lost.WaitForCancellationAsync();
-        foreach (var next in (await Task.WhenAny(waiting, other).WithTestTimeout()) == waiting ? new[] { waiting, other } : [other, waiting])
+        var firstServed = await Task.WhenAny(waiting, other).WithTestTimeout();
+        var secondServed = firstServed == waiting ? other : waiting;
+        foreach (var next in new[] { firstServed, secondServed })
         {
-            await using var granted = await next.WithTestTimeout();
-            granted.FencingToken.ShouldBeGreaterThan(forced.FencingToken);
-            granted.ThrowIfLost();
+            await using var nextLease = await next.WithTestTimeout();
+            nextLease.FencingToken.ShouldBeGreaterThan(forced.FencingToken);
+            nextLease.ThrowIfLost();
         }
 
         await lease.DisposeAsync();
@@ -85,7 +88,8 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     [Fact]
     public async Task Forced_release_notifies_all_readers_and_reports_at_most_MaxHolders_of_them()
     {
-        var readers = await Task.WhenAll(Enumerable.Range(0, 120).Select(_ => _peer.Locks.ReadLock(Name).AcquireAsync(TimeSpan.Zero).AsTask())).WithTestTimeout();
+        var readers = await Task.WhenAll(
+            Enumerable.Range(0, 120).Select(_ => _peer.Locks.ReadLock(Name).AcquireAsync(TimeSpan.Zero).AsTask())).WithTestTimeout();
 
         var forced = (await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();
 
@@ -102,15 +106,15 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     [Fact]
     public async Task Forced_release_leaves_a_key_that_is_not_a_lock_unchanged()
     {
-        await Server.CliAsync("SET", Key, "somebody's");
+        await Server.CliAsync("SET", Key, "foreign");
         (await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()))
             .Name.Value.ShouldBe(Name);
         await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.FindAsync(Name).WithTestTimeout());
 
         await Server.CliAsync("DEL", Key);
-        await Server.CliAsync("HSET", Key, "field", "somebody's");
+        await Server.CliAsync("HSET", Key, "field", "foreign");
         await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout());
         await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.FindAsync(Name).WithTestTimeout());
-        (await Server.CliAsync("HGET", Key, "field")).Text.ShouldBe("somebody's");
+        (await Server.CliAsync("HGET", Key, "field")).Text.ShouldBe("foreign");
     }
 }

@@ -25,7 +25,7 @@ public sealed class ListTests : DedicatedRedisTestBase
         var waiting = Task.Run(() => _peer.Locks.ReadLock("order:2").AcquireAsync(TimeSpan.Zero).AsTask());
         await using var reader = await waiting.WithTestTimeout();
         foreach (var key in (string[])["locks:{order:3}", "locks:{}", "locks:{order:4}:queue", "locks:order:5}", "other:{order:6}"])
-            await Server.CliAsync("SET", key, "somebody's");
+            await Server.CliAsync("SET", key, "foreign");
 
         var found = await Administration.ListAllAsync("order:").ToArrayAsync();
 
@@ -36,10 +36,10 @@ public sealed class ListTests : DedicatedRedisTestBase
     public async Task Paged_listing_finds_ten_thousand_locks_while_other_locks_are_acquired_and_released()
     {
         await HoldAsync("stays", 10_000);
-        using var enough = new CancellationTokenSource();
-        var coming = Task.Run(async () =>
+        using var stop = new CancellationTokenSource();
+        var churn = Task.Run(async () =>
         {
-            for (var round = 0; !enough.IsCancellationRequested; round++)
+            for (var round = 0; !stop.IsCancellationRequested; round++)
                 await using (await _peer.Locks.Mutex(LockName.Format($"passes:{round}")).AcquireAsync(TimeSpan.Zero))
                     await Task.Yield();
         });
@@ -56,8 +56,8 @@ public sealed class ListTests : DedicatedRedisTestBase
         }
         while (cursor is not null);
 
-        await enough.CancelAsync();
-        await coming.WithTestTimeout();
+        await stop.CancelAsync();
+        await churn.WithTestTimeout();
         names.Count.ShouldBe(10_000);
         pages.ShouldBeGreaterThan(10);
     }
@@ -78,13 +78,13 @@ public sealed class ListTests : DedicatedRedisTestBase
     [Fact]
     public async Task FindAsync_omits_expired_holders_that_have_not_been_removed_yet()
     {
-        await using var lasting = await _peer.Locks.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var liveLease = await _peer.Locks.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Server.CliAsync("ZADD", "locks:{smtp}", "1", "v1/dead/1/aaaaaaaaaaaa/1s5");
 
         var found = (await Administration.FindAsync("smtp").WithTestTimeout()).ShouldNotBeNull();
 
         (found.HolderCount, found.Permits, found.Type).ShouldBe((1, 5, LockType.Semaphore));
-        found.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(lasting.LeaseId);
+        found.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(liveLease.LeaseId);
     }
 
     private async Task HoldAsync(string prefix, int count) => await Server.CliAsync(

@@ -21,22 +21,24 @@ public sealed class ScanCursorTests
     [Fact]
     public void Scan_completes_only_the_slots_that_the_node_owned_throughout_the_scan()
     {
-        var cursor = new ScanCursor(SlotSet.Create(1, 2, 3)).BeginSteps(Node(1, 2))!.EndSteps("17", Node(1, 2));
+        var cursor = new ScanCursor(SlotSet.Create(1, 2, 3)).BeginSteps(CreateNode(1, 2))!.EndSteps("17", CreateNode(1, 2));
 
-        cursor = ScanCursor.Parse(cursor.ToString()).BeginSteps(Node(1, 3))!;
+        cursor = ScanCursor.Parse(cursor.ToString()).BeginSteps(CreateNode(1, 3))!;
 
         cursor.Position.ShouldBe("17");
-        cursor.EndSteps(ScanCursor.Start, Node(1, 2, 3)).Pending.ToString().ShouldBe(SlotSet.Create(2, 3).ToString());
+        cursor.EndSteps(ScanCursor.Start, CreateNode(1, 2, 3)).Pending.ToString().ShouldBe(SlotSet.Create(2, 3).ToString());
     }
 
     [Fact]
     public void Scan_progress_is_discarded_when_its_server_is_replaced()
     {
-        var cursor = new ScanCursor(SlotSet.Create(1)).BeginSteps(Node(1))!.EndSteps("17", Node(1));
-        var restarted = Node(1) with { Run = Run with { Id = "2" } };
+        var cursor = new ScanCursor(SlotSet.Create(1)).BeginSteps(CreateNode(1))!.EndSteps("17", CreateNode(1));
+        var restarted = CreateNode(1) with { Run = Run with { Id = "2" } };
 
         cursor.BeginSteps(restarted).ShouldNotBeNull()
-            .ShouldSatisfyAllConditions(again => again.Position.ShouldBe(ScanCursor.Start), again => again.Restarts.ShouldBe(1));
+            .ShouldSatisfyAllConditions(
+                restartedCursor => restartedCursor.Position.ShouldBe(ScanCursor.Start),
+                restartedCursor => restartedCursor.Restarts.ShouldBe(1));
         cursor.EndSteps(ScanCursor.Start, restarted).Pending.IsEmpty.ShouldBeFalse();
     }
 
@@ -46,9 +48,9 @@ public sealed class ScanCursorTests
         var random = new Random(1);
         var slots = SlotSet.Create(Enumerable.Range(0, 16_384).Where(_ => random.Next(2) == 0));
 
-        var text = ScanCursor.First.BeginSteps(new ServerState(new string('a', 40), slots, Run))! with { Pending = slots };
+        var cursor = ScanCursor.First.BeginSteps(new ServerState(new string('a', 40), slots, Run))! with { Pending = slots };
 
-        Uri.EscapeDataString(text.ToString()).Length.ShouldBeLessThan(6000);
+        Uri.EscapeDataString(cursor.ToString()).Length.ShouldBeLessThan(6000);
     }
 
     [Theory]
@@ -63,5 +65,5 @@ public sealed class ScanCursorTests
         Should.Throw<ArgumentException>(() => ScanCursor.Parse(cursor.Replace("#", SlotSet.All.ToString(), StringComparison.Ordinal)))
             .ParamName.ShouldBe("cursor");
 
-    private static ServerState Node(params int[] slots) => new("a", SlotSet.Create(slots), Run);
+    private static ServerState CreateNode(params int[] slots) => new("a", SlotSet.Create(slots), Run);
 }

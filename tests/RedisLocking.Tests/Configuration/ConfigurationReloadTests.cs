@@ -10,15 +10,15 @@ namespace RedisLocking.Tests.Configuration;
 public sealed class ConfigurationReloadTests : IAsyncLifetime
 {
     private const string Key = "ConnectionStrings:Redis";
-    private const int RestartRequired = 62;
-    private const int ReloadInvalid = 63;
+    private const int RestartRequiredEventId = 62;
+    private const int ReloadInvalidEventId = 63;
 
     // The client would otherwise continue as the default user after its login is rejected.
-    private static readonly RedisServerOptions Protected = new() { Password = "of the default user" };
+    private static readonly RedisServerOptions ServerWithPassword = new() { Password = "of the default user" };
 
     private RedisServer _server = null!;
 
-    public async ValueTask InitializeAsync() => _server = await RedisServer.StartAsync(Protected);
+    public async ValueTask InitializeAsync() => _server = await RedisServer.StartAsync(ServerWithPassword);
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
@@ -39,7 +39,7 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
 
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired again");
         (await lease.ReleaseAsync()).ShouldBeTrue();
-        host.Log.CountEvent(RestartRequired).ShouldBe(0);
+        host.Log.CountEvent(RestartRequiredEventId).ShouldBe(0);
         host.Log.Count("pass,word").ShouldBe(0);
     }
 
@@ -76,11 +76,11 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("RedisLocking:KeyPrefix=shop", RestartRequired)]
-    [InlineData($"{Key}=SERVER,defaultDatabase=1", RestartRequired)]
-    [InlineData($"{Key}=", RestartRequired)]
-    [InlineData($"{Key}=redis://user:secret@", ReloadInvalid)]
-    [InlineData("RedisLocking:Ttl=soon", ReloadInvalid)]
+    [InlineData("RedisLocking:KeyPrefix=shop", RestartRequiredEventId)]
+    [InlineData($"{Key}=SERVER,defaultDatabase=1", RestartRequiredEventId)]
+    [InlineData($"{Key}=", RestartRequiredEventId)]
+    [InlineData($"{Key}=redis://user:secret@", ReloadInvalidEventId)]
+    [InlineData("RedisLocking:Ttl=soon", ReloadInvalidEventId)]
     public async Task Reload_that_cannot_be_applied_logs_a_warning_instead_of_throwing(string setting, int eventId)
     {
         await using var host = new ConfiguredHost([$"{Key}={_server.Endpoint}"]);

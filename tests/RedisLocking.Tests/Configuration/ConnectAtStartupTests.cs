@@ -58,7 +58,8 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
 
         using var host = await StartAsync(services =>
         {
-            var create = services.AddRedisLocking(_network.Endpoint).Last(service => service.ServiceType == typeof(ILockProvider)).ImplementationFactory!;
+            services.AddRedisLocking(_network.Endpoint);
+            var create = services.Last(service => service.ServiceType == typeof(ILockProvider)).ImplementationFactory!;
             services.AddSingleton(provider =>
             {
                 inner = (ILockProvider)create(provider);
@@ -77,8 +78,10 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
         var isFactoryCalled = false;
 
         using var host = await StartAsync(services => services
-            .AddRedisLocking(_network.Endpoint).AddSingleton(Substitute.For<ILockProvider>())
-            .AddKeyedRedisLocking("a", _ => Connect()).AddKeyedSingleton("a", Substitute.For<ILockProvider>()));
+            .AddRedisLocking(_network.Endpoint)
+            .AddSingleton(Substitute.For<ILockProvider>())
+            .AddKeyedRedisLocking("a", _ => Connect())
+            .AddKeyedSingleton("a", Substitute.For<ILockProvider>()));
 
         (_network.Accepted, isFactoryCalled).ShouldBe((0, false));
 
@@ -136,10 +139,10 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
         await Eventually.BecomesTrueAsync(() => ((IHasConnections)locks).Runners.Single().Connection.WasConnected, "the client has connected");
     }
 
-    private static async Task<IHost> StartAsync(Action<IServiceCollection> add)
+    private static async Task<IHost> StartAsync(Action<IServiceCollection> configureServices)
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        add(builder.Services);
+        configureServices(builder.Services);
         var host = builder.Build();
         await host.StartAsync().WithTestTimeout();
         return host;

@@ -46,9 +46,10 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
     public async Task Provider_uses_the_registered_multiplexer_and_does_not_close_it()
     {
         using var multiplexer = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
-        await AssertProviderWorksAsync(services => services.AddSingleton<IConnectionMultiplexer>(multiplexer).AddRedisLocking(options => options.KeyPrefix = _prefix));
+        await AssertProviderWorksAsync(
+            services => services.AddSingleton<IConnectionMultiplexer>(multiplexer).AddRedisLocking(options => options.KeyPrefix = _prefix));
 
-        multiplexer.IsConnected.ShouldBeTrue("the application's connection is not ours to close");
+        multiplexer.IsConnected.ShouldBeTrue("the provider must not close an application-managed connection");
     }
 
     [Fact]
@@ -56,7 +57,8 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("ConnectionStrings:Redis", redis.Server.ConnectionString)]).Build();
 
-        await AssertProviderWorksAsync(services => services.AddSingleton<IConfiguration>(configuration).AddRedisLocking(options => options.KeyPrefix = _prefix));
+        await AssertProviderWorksAsync(
+            services => services.AddSingleton<IConfiguration>(configuration).AddRedisLocking(options => options.KeyPrefix = _prefix));
     }
 
     [Fact]
@@ -117,10 +119,10 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
         await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("order:42").TryAcquireAsync());
     }
 
-    private async Task AssertProviderWorksAsync(Action<IServiceCollection> add, int maxTtl = 30_000)
+    private async Task AssertProviderWorksAsync(Action<IServiceCollection> configureServices, int maxTtl = 30_000)
     {
         var builder = Host.CreateApplicationBuilder();
-        add(builder.Services);
+        configureServices(builder.Services);
         using (var host = builder.Build())
         {
             await host.StartAsync();

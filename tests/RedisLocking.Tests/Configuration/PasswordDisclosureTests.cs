@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Configuration;
 
-/// <summary>No message contains the password, however malformed the connection string is.</summary>
+/// <summary>Verifies that no message contains the password, however malformed the connection string is.</summary>
 [Tier.System]
 public sealed class PasswordDisclosureTests(SpellingServerFixture redis) : IClassFixture<SpellingServerFixture>
 {
@@ -38,7 +38,7 @@ public sealed class PasswordDisclosureTests(SpellingServerFixture redis) : IClas
         var outcomes = new HashSet<string>(StringComparer.Ordinal);
         for (var i = 0; i < 20_000; i++)
         {
-            var text = Generate(random);
+            var text = GenerateConnectionString(random);
             try
             {
                 var (options, isMalformed) = ConnectionString.Parse(text);
@@ -82,9 +82,10 @@ public sealed class PasswordDisclosureTests(SpellingServerFixture redis) : IClas
         log.Count(Marker).ShouldBe(0);
     }
 
-    private static string Generate(Random random)
+    private static string GenerateConnectionString(Random random)
     {
-        var password = Marker + string.Concat(random.GetItems(Separators, random.Next(3)).Select(separator => separator + Marker));
+        var separators = random.GetItems(Separators, random.Next(3));
+        var password = Marker + string.Concat(separators.Select(separator => separator + Marker));
         var connectionString = Formats[random.Next(Formats.Length)]
             .Replace("SERVER", "cache.invalid:6379", StringComparison.Ordinal)
             .Replace("PASSWORD", password, StringComparison.Ordinal);

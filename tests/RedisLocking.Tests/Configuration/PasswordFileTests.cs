@@ -12,7 +12,7 @@ public sealed class PasswordFileTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("redis-locking-password-").FullName;
 
-    private string Path => System.IO.Path.Combine(_folder, "password");
+    private string PasswordPath => Path.Combine(_folder, "password");
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -21,11 +21,11 @@ public sealed class PasswordFileTests : IDisposable
     [InlineData("\n", "utf-8")]
     [InlineData("\r\n\r\n", "utf-8")]
     [InlineData("\r\n", "utf-16")]
-    public void Line_endings_and_a_byte_order_mark_are_removed_from_a_password_file(string end, string encoding)
+    public void Line_endings_and_a_byte_order_mark_are_removed_from_a_password_file(string lineEnding, string encoding)
     {
-        File.WriteAllText(Path, " pä,ss=\"word\" " + end, Encoding.GetEncoding(encoding));
+        File.WriteAllText(PasswordPath, " pä,ss=\"word\" " + lineEnding, Encoding.GetEncoding(encoding));
 
-        PasswordFile.Read(Path).ShouldBe(" pä,ss=\"word\" ");
+        PasswordFile.Read(PasswordPath).ShouldBe(" pä,ss=\"word\" ");
     }
 
     [Theory]
@@ -36,17 +36,17 @@ public sealed class PasswordFileTests : IDisposable
     public void Invalid_password_file_is_rejected_with_its_path(string? content, string expected)
     {
         if (content is not null)
-            File.WriteAllText(Path, content);
+            File.WriteAllText(PasswordPath, content);
 
-        GetError(Path).ShouldContain($"PasswordFile cannot be used: the file '{Path}' {expected}");
+        GetError(PasswordPath).ShouldContain($"PasswordFile cannot be used: the file '{PasswordPath}' {expected}");
     }
 
     [Fact]
     public void Folder_empty_path_and_large_file_are_rejected_as_a_password_file()
     {
-        File.WriteAllText(Path, new string('x', 100_000));
+        File.WriteAllText(PasswordPath, new string('x', 100_000));
 
-        GetError(Path).ShouldContain("is too long for a password");
+        GetError(PasswordPath).ShouldContain("is too long for a password");
         GetError(_folder).ShouldContain("is a folder");
         GetError("").ShouldContain("it must be the path of a file, or null");
     }
@@ -54,11 +54,11 @@ public sealed class PasswordFileTests : IDisposable
     [Fact]
     public void PasswordFile_is_read_from_a_configuration_section()
     {
-        var section = new ConfigurationBuilder().AddInMemoryCollection([new("PasswordFile", Path)]).Build();
+        var section = new ConfigurationBuilder().AddInMemoryCollection([new("PasswordFile", PasswordPath)]).Build();
         using var services = new ServiceCollection().AddRedisLocking(section).BuildServiceProvider();
 
         Should.Throw<OptionsValidationException>(() => services.GetRequiredService<IOptions<RedisLockOptions>>().Value)
-            .Message.ShouldContain($"'{Path}' does not exist");
+            .Message.ShouldContain($"'{PasswordPath}' does not exist");
     }
 
     private static string GetError(string path) =>

@@ -18,9 +18,23 @@ public sealed class RedisLockOptionsTests
         { "MaxTurn", options => options.MaxTurn = TimeSpan.FromTicks(-1) },
         { "MaxTurn", options => options.MaxTurn = TimeSpan.FromSeconds(11) },
         { "ReplicaAcks", options => options.ReplicaAcks = -1 },
-        { "RestartHoldOff", options => (options.RestartHoldOff, options.Ttl) = (TimeSpan.FromMilliseconds(999), TimeSpan.FromMilliseconds(500)) },
+        {
+            "RestartHoldOff",
+            options =>
+            {
+                options.RestartHoldOff = TimeSpan.FromMilliseconds(999);
+                options.Ttl = TimeSpan.FromMilliseconds(500);
+            }
+        },
         { "RestartHoldOff", options => options.RestartHoldOff = TimeSpan.FromHours(25) },
-        { "RestartHoldOff", options => (options.RestartHoldOff, options.Ttl) = (TimeSpan.FromSeconds(29), TimeSpan.FromSeconds(30)) },
+        {
+            "RestartHoldOff",
+            options =>
+            {
+                options.RestartHoldOff = TimeSpan.FromSeconds(29);
+                options.Ttl = TimeSpan.FromSeconds(30);
+            }
+        },
         { "ReplicaAcks", options => options.ReplicaAcks = 9 },
         { "KeyPrefix", options => options.KeyPrefix = "" },
         { "KeyPrefix", options => options.KeyPrefix = "a{b" },
@@ -34,10 +48,10 @@ public sealed class RedisLockOptionsTests
 
     [Theory]
     [MemberData(nameof(InvalidOptions), DisableDiscoveryEnumeration = true)]
-    public void Error_for_an_invalid_option_includes_its_name_but_no_secret(string option, Action<RedisLockOptions> set)
+    public void Error_for_an_invalid_option_includes_its_name_but_no_secret(string option, Action<RedisLockOptions> configure)
     {
         var options = new RedisLockOptions { ConnectionString = "localhost" };
-        set(options);
+        configure(options);
 
         var failure = Should.Throw<ArgumentException>(() => new RedisLockProvider(options));
 

@@ -8,7 +8,7 @@ namespace RedisLocking.Tests.Configuration;
 [Tier.Redis]
 public sealed class SettingWarningTests(RedisServerFixture redis)
 {
-    private string Connection => $"ConnectionStrings:Redis={redis.Server.ConnectionString}";
+    private string ConnectionSetting => $"ConnectionStrings:Redis={redis.Server.ConnectionString}";
 
     [Theory]
     [InlineData("600", "600.00:00:00", "is '600', which is read as 600 days. If you mean 10 minutes, write 10m. Otherwise, write 600.00:00:00.")]
@@ -17,7 +17,7 @@ public sealed class SettingWarningTests(RedisServerFixture redis)
     [InlineData("24:00:00", "24.00:00:00", "is '24:00:00', which is read as 24 days. If you mean 1 day, write 24h. Otherwise, write 24.00:00:00.")]
     public async Task Ambiguous_duration_keeps_its_meaning_and_logs_how_it_was_read(string value, string meaning, string warning)
     {
-        await using var host = new ConfiguredHost([Connection, $"RedisLocking:MaxHold={value}"]);
+        await using var host = new ConfiguredHost([ConnectionSetting, $"RedisLocking:MaxHold={value}"]);
 
         host.GetProvider();
 
@@ -28,7 +28,7 @@ public sealed class SettingWarningTests(RedisServerFixture redis)
     [Fact]
     public async Task Validation_error_explains_a_duration_without_a_unit()
     {
-        await using var host = new ConfiguredHost([Connection, "RedisLocking:Ttl=30"]);
+        await using var host = new ConfiguredHost([ConnectionSetting, "RedisLocking:Ttl=30"]);
 
         Should.Throw<OptionsValidationException>(host.GetProvider).Message.ShouldContain("read as 30 days. If you mean 30 seconds, write 30s.");
     }
@@ -45,7 +45,7 @@ public sealed class SettingWarningTests(RedisServerFixture redis)
     [InlineData("REDISLOCKING_KEY_PREFIX=shop", "or to RedisLocking__KeyPrefix if it is an environment variable")]
     public async Task Ignored_setting_logs_a_warning_and_leaves_the_defaults(string setting, string warning)
     {
-        await using var host = new ConfiguredHost([Connection, setting]);
+        await using var host = new ConfiguredHost([ConnectionSetting, setting]);
 
         host.GetProvider();
 
@@ -57,7 +57,7 @@ public sealed class SettingWarningTests(RedisServerFixture redis)
     [Fact]
     public async Task Application_subsection_named_Locks_logs_no_warning()
     {
-        await using var host = new ConfiguredHost([Connection, "RedisLocking:Locks:Orders=30s"]);
+        await using var host = new ConfiguredHost([ConnectionSetting, "RedisLocking:Locks:Orders=30s"]);
 
         host.GetProvider();
 
@@ -67,7 +67,7 @@ public sealed class SettingWarningTests(RedisServerFixture redis)
     [Fact]
     public async Task Quoted_prefix_is_used_unchanged()
     {
-        await using var host = new ConfiguredHost([Connection, "RedisLocking:KeyPrefix=\"shop\""]);
+        await using var host = new ConfiguredHost([ConnectionSetting, "RedisLocking:KeyPrefix=\"shop\""]);
 
         host.Options.KeyPrefix.ShouldBe("\"shop\"");
     }
@@ -77,7 +77,7 @@ public sealed class SettingWarningTests(RedisServerFixture redis)
     {
         await using var host = new ConfiguredHost(
         [
-            Connection, "redislocking:keyprefix=shop", "RedisLocking:Ttl=10s", "RedisLocking:MaxHold=2.00:00:00", "RedisLocking:MaxOutage=0",
+            ConnectionSetting, "redislocking:keyprefix=shop", "RedisLocking:Ttl=10s", "RedisLocking:MaxHold=2.00:00:00", "RedisLocking:MaxOutage=0",
             "RedisLocking:MaxTurn=", "RedisLocking:Quorum=", "RedisLocking:ReleaseInBackground=True", "RedisLocking:Deadlocks:SearchAfter=250ms",
             "RedisLocking:Deadlocks:Recursion=refuse", "RedisLocking:Deadlocks:Order:0=customer:", "RedisLocking:Store:Partition=main",
             "Logging:LogLevel:RedisLocking=Debug", "REDISLOCK_PREFIX=other", "Redis:Ttl=5", "RedisLocks:Enabled=true", "RedisLogging:Ttl=5",
@@ -98,7 +98,7 @@ public sealed class SettingWarningTests(RedisServerFixture redis)
     public async Task Similar_section_that_the_application_binds_logs_no_warning()
     {
         await using var host = new ConfiguredHost(
-            [Connection, "RedisLocks:Ttl=00:00:10", "RedisLocks:KeyPrefix=shop"],
+            [ConnectionSetting, "RedisLocks:Ttl=00:00:10", "RedisLocks:KeyPrefix=shop"],
             builder => builder.AddRedisLocks().Services.Configure<RedisLockOptions>(builder.Configuration.GetSection("RedisLocks")));
 
         host.GetProvider();
@@ -110,7 +110,7 @@ public sealed class SettingWarningTests(RedisServerFixture redis)
     public async Task Section_that_is_passed_in_reports_misspellings_but_not_other_names()
     {
         await using var host = new ConfiguredHost(
-            [Connection, "Redis:InstanceName=cache", "Redis:Url=x", "Redis:Password=x", "Redis:Ttl=10s", "Redis:KeyPrefx=shop"],
+            [ConnectionSetting, "Redis:InstanceName=cache", "Redis:Url=x", "Redis:Password=x", "Redis:Ttl=10s", "Redis:KeyPrefx=shop"],
             builder => builder.Services.AddKeyedRedisLocking("main", builder.Configuration.GetSection("Redis")));
 
         host.Services.GetRequiredKeyedService<ILockProvider>("main");
@@ -138,7 +138,7 @@ public sealed class SettingWarningTests(RedisServerFixture redis)
     [InlineData("after", false)]
     public async Task AcceptAnyValue_can_be_disabled_before_or_after_AddRedisLocks(string disabled, bool expected)
     {
-        await using var host = new ConfiguredHost([Connection], builder =>
+        await using var host = new ConfiguredHost([ConnectionSetting], builder =>
         {
             if (disabled == "before")
                 builder.Services.Configure<LockPolicies>(policies => policies.AcceptAnyValue = false);

@@ -19,9 +19,9 @@ public sealed class ClientCertificateTests : IDisposable
     public async Task Mutual_TLS_requires_ConfigureClient_to_set_both_the_CA_and_the_client_certificate()
     {
         using var authority = CreateAuthority();
-        Issue(authority, "redis");
-        Issue(authority, "client");
-        var port = await FreePortAsync();
+        IssueCertificate(authority, "redis");
+        IssueCertificate(authority, "client");
+        var port = await GetFreePortAsync();
         await using var server = await RedisServer.StartAsync(new RedisServerOptions
         {
             ExtraArguments = ["--tls-port", $"{port}", "--tls-cert-file", GetPath("redis.crt"), "--tls-key-file",
@@ -29,26 +29,34 @@ public sealed class ClientCertificateTests : IDisposable
         });
         using var certificate = X509Certificate2.CreateFromPemFile(GetPath("client.crt"), GetPath("client.key"));
 
-        await using var both = Open(Clients.LongDeadline, Trust, Identify);
-        await both.LockAsync();
+        await using var mutualTls = Open(Clients.LongDeadline, TrustAuthority, UseClientCertificate);
+        await mutualTls.LockAsync();
         await Eventually.BecomesTrueAsync(
-            async () => (await server.GetLibraryConnectionsAsync()).Any(line => !line.Contains(" sub=0 ", StringComparison.Ordinal)), "messages arrive too");
+            async () => (await server.GetLibraryConnectionsAsync()).Any(line => !line.Contains(" sub=0 ", StringComparison.Ordinal)),
+            "the Pub/Sub connection is subscribed");
 
-        await using var untrusting = Open(TimeSpan.FromMilliseconds(500), Identify);
+        await using var untrusting = Open(TimeSpan.FromMilliseconds(500), UseClientCertificate);
         await untrusting.UntilUnavailableAsync("the TLS handshake with Redis failed");
-        await using var anonymous = Open(TimeSpan.FromMilliseconds(500), Trust);
+        await using var anonymous = Open(TimeSpan.FromMilliseconds(500), TrustAuthority);
         (await anonymous.CanLockAsync()).ShouldBeFalse();
 
-        void Trust(ConfigurationOptions client) => client.TrustIssuer(GetPath("ca.crt"));
-        void Identify(ConfigurationOptions client) => client.CertificateSelection += (_, _, _, _, _) => certificate;
+        void TrustAuthority(ConfigurationOptions client) => client.TrustIssuer(GetPath("ca.crt"));
+        void UseClientCertificate(ConfigurationOptions client) => client.CertificateSelection += (_, _, _, _, _) => certificate;
 
         RedisLockProvider Open(TimeSpan deadline, params Action<ConfigurationOptions>[] steps) => Providers.Open(
             $"127.0.0.1:{port},ssl=true,sslHost=localhost",
             options =>
-                (options.OperationDeadline, options.ConfigureClient) = (deadline, Clients.Configuring(client => Array.ForEach(steps, step => step(client)))));
+            {
+                options.OperationDeadline = deadline;
+                options.ConfigureClient = Clients.Configuring(client =>
+                {
+                    foreach (var step in steps)
+                        step(client);
+                });
+            });
     }
 
-    private static async Task<int> FreePortAsync()
+    private static async Task<int> GetFreePortAsync()
     {
         await using var placeholder = TcpProxy.Start(serverPort: 0);
         return placeholder.Port;
@@ -66,7 +74,7 @@ public sealed class ClientCertificateTests : IDisposable
         return authority;
     }
 
-    private void Issue(X509Certificate2 authority, string name)
+    private void IssueCertificate(X509Certificate2 authority, string name)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);

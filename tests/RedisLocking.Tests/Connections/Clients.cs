@@ -24,8 +24,11 @@ internal static class Clients
     };
 
     /// <summary>Acquires and releases an available lock.</summary>
-    public static async Task LockAsync(this ILockProvider locks, string name = "free") =>
-        (await (await locks.Mutex(name).AcquireAsync(TimeSpan.Zero)).ReleaseAsync()).ShouldBeTrue();
+    public static async Task LockAsync(this ILockProvider locks, string name = "free")
+    {
+        var lease = await locks.Mutex(name).AcquireAsync(TimeSpan.Zero);
+        (await lease.ReleaseAsync()).ShouldBeTrue();
+    }
 
     /// <summary>Waits until an acquire attempt fails with a message that contains the specified text.</summary>
     public static Task UntilUnavailableAsync(this ILockProvider locks, string text) => Eventually.BecomesTrueAsync(

@@ -56,5 +56,5 @@ public sealed class ClosedClientTests
 
     private static Task UntilSubscribedAsync(RedisServer server) => Eventually.BecomesTrueAsync(
         async () => (await server.CliAsync("PUBSUB", "CHANNELS", "locks:*")).Texts.Any(),
-        "the provider listens");
+        "the provider is subscribed");
 }

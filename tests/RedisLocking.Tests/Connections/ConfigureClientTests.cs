@@ -42,15 +42,15 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
     [InlineData(false)]
     public async Task Hanging_ConfigureClient_is_reported_canceled_and_retried(bool blocksItsThread)
     {
-        using var end = new ManualResetEventSlim();
-        var first = new TaskCompletionSource<CancellationToken>();
+        using var unblock = new ManualResetEventSlim();
+        var firstCall = new TaskCompletionSource<CancellationToken>();
         await using var locks = Open(
             (_, cancellation) =>
             {
-                if (!first.TrySetResult(cancellation))
+                if (!firstCall.TrySetResult(cancellation))
                     return Task.CompletedTask;
                 if (blocksItsThread)
-                    end.Wait(CancellationToken.None);
+                    unblock.Wait(CancellationToken.None);
                 return new TaskCompletionSource().Task;
             },
             ShortDeadline,
@@ -58,9 +58,9 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
 
         await locks.UntilUnavailableAsync("ConfigureClient has not completed yet");
 
-        await (await first.Task).WaitForCancellationAsync();
+        await (await firstCall.Task).WaitForCancellationAsync();
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
-        end.Set();
+        unblock.Set();
     }
 
     [Fact]
@@ -93,12 +93,15 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
     {
         var prefix = Providers.NewPrefix();
         await using var locks = Providers.Open(redis.Server, options =>
-            (options.KeyPrefix, options.ConfigureClient) = (prefix, Clients.Configuring(client => client.ChannelPrefix = RedisChannel.Literal("shop:"))));
+        {
+            options.KeyPrefix = prefix;
+            options.ConfigureClient = Clients.Configuring(client => client.ChannelPrefix = RedisChannel.Literal("shop:"));
+        });
 
         await locks.LockAsync();
 
         await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:wake:forced"))
-            .Items[1].Number == 1, "it has subscribed without the prefix");
+            .Items[1].Number == 1, "the provider is subscribed without the prefix");
     }
 
     [Fact]
@@ -107,7 +110,8 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "right" });
         var password = "expired";
         await using var connection = Clients.Connect(
-            server.Endpoint, new ClientCredentials(PasswordFile: null, Clients.Configuring(client => client.Password = Volatile.Read(ref password))));
+            server.Endpoint,
+            new ClientCredentials(PasswordFile: null, Clients.Configuring(client => client.Password = Volatile.Read(ref password))));
         (await connection.OpenAsync()).IsConnected.ShouldBeFalse();
 
         Volatile.Write(ref password, "right");
@@ -121,26 +125,31 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "of the default user" });
         using var password = await RotatingPassword.CreateAsync(server);
-        var tokens = new TokenDefaults(password);
+        var defaults = new RotatingPasswordDefaults(password);
         await using var locks = Providers.Open(server.Endpoint, options =>
-            (options.OperationDeadline, options.ConfigureClient) = (Clients.LongDeadline, Clients.Configuring(client => client.Defaults = tokens)));
+        {
+            options.OperationDeadline = Clients.LongDeadline;
+            options.ConfigureClient = Clients.Configuring(client => client.Defaults = defaults);
+        });
         await locks.LockAsync();
-        await Eventually.BecomesTrueAsync(() => tokens.Connected.Count >= 2, "the first and the spare client are known");
+        await Eventually.BecomesTrueAsync(() => defaults.Connected.Count >= 2, "the first and the spare client are known");
 
         await password.ChangeAsync();
 
-        foreach (var client in tokens.Connected)
+        foreach (var client in defaults.Connected)
             (await client.GetServers()[0].ExecuteAsync("AUTH", RotatingPassword.User, password.Current)).ToString().ShouldBe("OK");
         await locks.LockAsync();
     }
 
     private RedisLockProvider Open(Func<ConfigurationOptions, CancellationToken, Task> configure, TimeSpan? deadline = null, string settings = "") =>
-        Providers.Open(
-        redis.Server.ConnectionString + settings,
-        options =>
-            (options.KeyPrefix, options.ConfigureClient, options.OperationDeadline) = (Providers.NewPrefix(), configure, deadline ?? Clients.LongDeadline));
+        Providers.Open(redis.Server.ConnectionString + settings, options =>
+        {
+            options.KeyPrefix = Providers.NewPrefix();
+            options.ConfigureClient = configure;
+            options.OperationDeadline = deadline ?? Clients.LongDeadline;
+        });
 
-    private sealed class TokenDefaults(RotatingPassword password) : DefaultOptionsProvider
+    private sealed class RotatingPasswordDefaults(RotatingPassword password) : DefaultOptionsProvider
     {
         public ConcurrentQueue<ConnectionMultiplexer> Connected { get; } = new();
 

@@ -13,10 +13,10 @@ public sealed class ConnectionLogTests
         await using var server = await RedisServer.StartAsync();
         using var log = new RecordedLog(LogLevel.Information);
         for (var provider = 0; provider < 10; provider++)
-            await UseAsync();
+            await UseProviderAsync();
         log.Count("is restored").ShouldBe(0);
 
-        await UseAsync(async () =>
+        await UseProviderAsync(async () =>
         {
             await server.KillAsync();
             await Eventually.BecomesTrueAsync(() => log.Count("The connection to Redis at") > 0, "the loss was logged");
@@ -24,15 +24,15 @@ public sealed class ConnectionLogTests
             await Eventually.BecomesTrueAsync(() => log.Count("is restored") > 0, "the connection was restored");
         });
 
-        async Task UseAsync(Func<Task>? meanwhile = null)
+        async Task UseProviderAsync(Func<Task>? whileConnected = null)
         {
             using var locks = new RedisLockProvider(
                 new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall }, loggerFactory: log);
             await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
             await Eventually.BecomesTrueAsync(
-                async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number > 0, "it is connected for messages too");
-            if (meanwhile is not null)
-                await meanwhile();
+                async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number > 0, "the provider is subscribed");
+            if (whileConnected is not null)
+                await whileConnected();
         }
     }
 }

@@ -65,7 +65,14 @@ public sealed class EvictionWarningTests : IDisposable
             foreach (var policy in (string[])["volatile-lru", "noeviction", "volatile-lru"])
             {
                 await server.RestartAsync("--maxmemory", "100mb", "--maxmemory-policy", policy);
-                await Eventually.BecomesTrueAsync(async () => await GetEvictionWarningAsync(locks) is null == (policy == "noeviction"), $"{policy} is noticed");
+                var expectsWarning = policy != "noeviction";
+                await Eventually.BecomesTrueAsync(
+                    async () =>
+                    {
+                        var hasWarning = await GetEvictionWarningAsync(locks) is not null;
+                        return hasWarning == expectsWarning;
+                    },
+                    $"{policy} is detected");
             }
         }
 
@@ -118,7 +125,8 @@ public sealed class EvictionWarningTests : IDisposable
     public async Task Eviction_check_covers_Cluster_primaries_but_not_replicas()
     {
         await using var cluster = await RedisCluster.StartAsync();
-        var (seed, primary) = (await cluster.GetPrimaryAsync(0), await cluster.GetPrimaryAsync(RedisCluster.Slots - 1));
+        var seed = await cluster.GetPrimaryAsync(0);
+        var primary = await cluster.GetPrimaryAsync(RedisCluster.Slots - 1);
         foreach (var node in (RedisServer[])[primary, await cluster.GetReplicaAsync(seed)])
         {
             await node.CliAsync("CONFIG", "SET", "maxmemory", "100mb");
@@ -154,7 +162,13 @@ public sealed class EvictionWarningTests : IDisposable
     private static async Task<string> UntilWarnedAsync(ILockProvider locks)
     {
         string? warning = null;
-        await Eventually.BecomesTrueAsync(async () => (warning = await GetEvictionWarningAsync(locks)) is not null, "there is a warning");
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                warning = await GetEvictionWarningAsync(locks);
+                return warning is not null;
+            },
+            "there is a warning");
         return warning!;
     }
 

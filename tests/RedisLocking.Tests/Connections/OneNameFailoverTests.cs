@@ -25,7 +25,8 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
         await _redis.FailoverAsync();
 
         await locks.LockAsync();
-        await Eventually.BecomesTrueAsync(async () => (await _redis.InitialPrimary.GetLibraryConnectionsAsync()).Length == 0, "the former primary has no connection left");
+        await Eventually.BecomesTrueAsync(
+            async () => (await _redis.InitialPrimary.GetLibraryConnectionsAsync()).Length == 0, "the previous primary has no connection left");
         await Eventually.BecomesTrueAsync(() => log.Count("was replaced, because it reached no primary") == 1, "the replacement is logged");
     }
 
@@ -40,22 +41,22 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
 
         await _redis.FailoverAsync();
 
-        var expiry = await ExpiryAsync();
-        await Eventually.BecomesTrueAsync(async () => await ExpiryAsync() > expiry + 1000, "the lease is renewed on the new primary");
+        var expiration = await GetExpirationAsync();
+        await Eventually.BecomesTrueAsync(async () => await GetExpirationAsync() > expiration + 1000, "the lease is renewed on the new primary");
         await Eventually.BecomesTrueAsync(
-            async () => (await _redis.InitialReplica.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both have subscribed there");
+            async () => (await _redis.InitialReplica.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both providers are subscribed");
         waiting.IsCompleted.ShouldBeFalse();
         (await held.ReleaseAsync()).ShouldBeTrue();
         (await waiting.WithTestTimeout()).FencingToken.ShouldBeGreaterThan(held.FencingToken);
 
-        async Task<long> ExpiryAsync() => (await _redis.InitialReplica.CliAsync("PTTL", "locks:{a}")).Number + Environment.TickCount64;
+        async Task<long> GetExpirationAsync() => (await _redis.InitialReplica.CliAsync("PTTL", "locks:{a}")).Number + Environment.TickCount64;
     }
 
     [Fact]
     public async Task Client_moves_to_the_new_primary_when_a_stale_DNS_name_is_updated()
     {
         await using var locks = Open(options => options.OperationDeadline = TimeSpan.FromMilliseconds(500));
-        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "it is connected");
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "the provider is connected");
 
         await _redis.SwapRolesAsync();
         await _redis.InitialPrimary.CliAsync("CLIENT", "KILL", "TYPE", "normal");
@@ -64,7 +65,8 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
         _redis.Name.ServerPort = _redis.InitialReplica.Port;
 
         // The search continues without further calls.
-        await Eventually.BecomesTrueAsync(async () => (await _redis.InitialPrimary.GetLibraryConnectionsAsync()).Length == 0, "the former primary has no connection left");
+        await Eventually.BecomesTrueAsync(
+            async () => (await _redis.InitialPrimary.GetLibraryConnectionsAsync()).Length == 0, "the previous primary has no connection left");
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
     }
 
@@ -72,11 +74,11 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
     public async Task Attempt_to_reach_an_unresponsive_primary_does_not_delay_the_next_attempt()
     {
         await using var locks = Providers.Open($"{_redis.Name.Endpoint},connectTimeout=120000");
-        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "it is connected");
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "the provider is connected");
         await _redis.SwapRolesAsync();
-        await using var vanished = await RedisServer.StartAsync();
-        vanished.Pause();
-        _redis.Name.ServerPort = vanished.Port;
+        await using var unresponsive = await RedisServer.StartAsync();
+        unresponsive.Pause();
+        _redis.Name.ServerPort = unresponsive.Port;
         (await locks.CanLockAsync()).ShouldBeFalse();
 
         _redis.Name.ServerPort = _redis.InitialReplica.Port;
@@ -87,7 +89,11 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
     [Fact]
     public async Task ReplicaAcks_client_moves_to_the_new_primary_after_a_DNS_failover()
     {
-        await using var locks = Open(options => (options.ReplicaAcks, options.ReplicaTimeout) = (1, TimeSpan.FromSeconds(10)));
+        await using var locks = Open(options =>
+        {
+            options.ReplicaAcks = 1;
+            options.ReplicaTimeout = TimeSpan.FromSeconds(10);
+        });
         await locks.LockAsync();
 
         await _redis.FailoverAsync();

@@ -10,7 +10,7 @@ namespace RedisLocking.Tests.Connections;
 [Tier.System]
 public sealed class RotatingPasswordTests : IAsyncLifetime
 {
-    private static readonly RedisServerOptions Protected = new() { Password = "of the default user" };
+    private static readonly RedisServerOptions ServerWithPassword = new() { Password = "of the default user" };
 
     private RedisServer _server = null!;
     private RotatingPassword _password = null!;
@@ -19,7 +19,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync(Protected);
+        _server = await RedisServer.StartAsync(ServerWithPassword);
         _password = await RotatingPassword.CreateAsync(_server);
     }
 
@@ -38,8 +38,12 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         var pause = TimeSpan.FromSeconds(double.Parse(Environment.GetEnvironmentVariable("ROTATION_SECONDS") ?? "1.5", CultureInfo.InvariantCulture));
         await using var locks = Providers.Open(ConnectionString, options =>
         {
-            (options.Ttl, options.OperationDeadline) = (TimeSpan.FromSeconds(9), Clients.LongDeadline);
-            (options.PasswordFile, options.ConfigureClient) = fromFile ? (_password.FilePath, null) : ((string?)null, From(_password));
+            options.Ttl = TimeSpan.FromSeconds(9);
+            options.OperationDeadline = Clients.LongDeadline;
+            if (fromFile)
+                options.PasswordFile = _password.FilePath;
+            else
+                options.ConfigureClient = UseCurrentPassword(_password);
         });
         var held = await locks.Mutex("held").AcquireAsync(TimeSpan.Zero);
 
@@ -61,7 +65,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         var options =
             new RedisLockOptions { ConnectionString = ConnectionString, PasswordFile = _password.FilePath, OperationDeadline = TimeSpan.FromMilliseconds(500) };
         await using var locks = new RedisLockProvider(options, loggerFactory: log);
-        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "it is connected");
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "the provider is connected");
 
         await _password.ExpireAsync();
 
@@ -80,7 +84,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     {
         await using var locks = Providers.Open(
             $"{ConnectionString},password=\"{_password.Current}\"", options => options.OperationDeadline = TimeSpan.FromMilliseconds(500));
-        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "it is connected");
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "the provider is connected");
 
         await _password.RotateAsync();
 
@@ -90,7 +94,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     [Fact]
     public async Task Spare_client_is_replaced_if_only_its_login_is_rejected()
     {
-        await using var connection = Clients.Connect(ConnectionString, new ClientCredentials(PasswordFile: null, From(_password)));
+        await using var connection = Clients.Connect(ConnectionString, new ClientCredentials(PasswordFile: null, UseCurrentPassword(_password)));
         var first = await connection.OpenAsync();
         await connection.UntilSpareReachesAsync(_server);
         var spare = connection.Spare!.Connected!;
@@ -107,12 +111,16 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     public async Task ReplicaAcks_client_uses_the_rotated_password()
     {
         await using var replica = await RedisServer.StartAsync(
-            new RedisServerOptions { ExtraArguments = ["--replicaof", "127.0.0.1", $"{_server.Port}", "--masterauth", Protected.Password!] });
+            new RedisServerOptions { ExtraArguments = ["--replicaof", "127.0.0.1", $"{_server.Port}", "--masterauth", ServerWithPassword.Password!] });
         await _server.CliAsync("CONFIG", "SET", "repl-diskless-sync-delay", "0");
         await Eventually.BecomesTrueAsync(() => replica.HasRoleAsync("slave"), "the replica follows");
         await using var locks = Providers.Open(ConnectionString, options =>
-            (options.PasswordFile, options.ReplicaAcks, options.ReplicaTimeout, options.OperationDeadline) =
-                (_password.FilePath, 1, TimeSpan.FromSeconds(10), Clients.LongDeadline));
+        {
+            options.PasswordFile = _password.FilePath;
+            options.ReplicaAcks = 1;
+            options.ReplicaTimeout = TimeSpan.FromSeconds(10);
+            options.OperationDeadline = Clients.LongDeadline;
+        });
         await locks.LockAsync();
 
         await RotateAsync(_password, _server);
@@ -124,11 +132,15 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     public async Task Message_client_that_supplements_an_application_client_uses_the_rotated_password()
     {
         await using var application = await ConnectionMultiplexer.ConnectAsync(
-            $"{_server.Endpoint},user=default,password={Protected.Password},channelPrefix=shop:");
+            $"{_server.Endpoint},user=default,password={ServerWithPassword.Password},channelPrefix=shop:");
         await using var locks = new RedisLockProvider(application, new RedisLockOptions
         {
             OperationDeadline = Clients.LongDeadline,
-            ConfigureClient = Clients.Configuring(client => (client.User, client.Password) = (RotatingPassword.User, _password.Current)),
+            ConfigureClient = Clients.Configuring(client =>
+            {
+                client.User = RotatingPassword.User;
+                client.Password = _password.Current;
+            }),
         });
         await locks.LockAsync();
         await UntilSubscribedAsync();
@@ -139,20 +151,20 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
 
         Task UntilSubscribedAsync() => Eventually.BecomesTrueAsync(
             async () => (await _server.CliAsync("CLIENT", "LIST", "TYPE", "pubsub"))
-                .Text!.Contains($" user={RotatingPassword.User} ", StringComparison.Ordinal), "it has subscribed as the user");
+                .Text!.Contains($" user={RotatingPassword.User} ", StringComparison.Ordinal), "the provider is subscribed as the user");
     }
 
     [Fact]
     public async Task Each_server_of_a_quorum_uses_the_rotated_password()
     {
-        await using var second = await RedisServer.StartAsync(Protected);
-        await using var third = await RedisServer.StartAsync(Protected);
+        await using var second = await RedisServer.StartAsync(ServerWithPassword);
+        await using var third = await RedisServer.StartAsync(ServerWithPassword);
         RedisServer[] servers = [_server, second, third];
         using var password = await RotatingPassword.CreateAsync(servers);
         await using var locks = new RedisQuorumLockProvider(new RedisLockOptions
         {
             Quorum = [.. servers.Select(server => $"{server.Endpoint},user={RotatingPassword.User}")],
-            ConfigureClient = From(password),
+            ConfigureClient = UseCurrentPassword(password),
             OperationDeadline = Clients.LongDeadline,
         });
         await locks.InitializeAsync();
@@ -167,15 +179,18 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     [Fact]
     public async Task Sentinels_and_their_primary_use_the_rotated_password()
     {
-        await using var sentinel = await RedisServer.StartAsync(Protected with
+        await using var sentinel = await RedisServer.StartAsync(ServerWithPassword with
         {
-            SentinelConfiguration = [$"requirepass \"{Protected.Password}\"",
-                $"sentinel monitor locking 127.0.0.1 {_server.Port} 1", $"sentinel auth-pass locking \"{Protected.Password}\""],
+            SentinelConfiguration = [$"requirepass \"{ServerWithPassword.Password}\"",
+                $"sentinel monitor locking 127.0.0.1 {_server.Port} 1", $"sentinel auth-pass locking \"{ServerWithPassword.Password}\""],
         });
         using var password = await RotatingPassword.CreateAsync(_server, sentinel);
         await using var locks = Providers.Open($"{sentinel.Endpoint},serviceName=locking,user={RotatingPassword.User}", options =>
-            (options.PasswordFile, options.OperationDeadline) = (password.FilePath, TimeSpan.FromSeconds(1)));
-        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "it is connected");
+        {
+            options.PasswordFile = password.FilePath;
+            options.OperationDeadline = TimeSpan.FromSeconds(1);
+        });
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "the provider is connected");
 
         await password.ExpireAsync();
         await locks.UntilUnavailableAsync("rejected the login");
@@ -184,7 +199,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired again");
     }
 
-    private static Func<ConfigurationOptions, CancellationToken, Task> From(RotatingPassword password) =>
+    private static Func<ConfigurationOptions, CancellationToken, Task> UseCurrentPassword(RotatingPassword password) =>
         Clients.Configuring(client => client.Password = password.Current);
 
     // Waits for a reconnect, because a call that is sent before the client detects its closed connection might have run, and therefore fails.

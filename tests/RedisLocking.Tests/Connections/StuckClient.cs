@@ -9,20 +9,20 @@ namespace RedisLocking.Tests.Connections;
 /// </summary>
 internal static class StuckClient
 {
-    private const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
+    private const BindingFlags NonPublicInstance = BindingFlags.Instance | BindingFlags.NonPublic;
 
     public static async Task DropConnectionAsync(IConnectionMultiplexer client)
     {
         foreach (var endPoint in client.GetEndPoints())
         {
             var bridge = GetFieldValue(GetFieldValue(client.GetServer(endPoint), "server"), "interactive");
-            bridge.GetType().GetField("physical", Hidden)!.SetValue(bridge, null);
+            bridge.GetType().GetField("physical", NonPublicInstance)!.SetValue(bridge, null);
         }
 
         client.IsConnected.ShouldBeTrue();
-        var ping = await Should.ThrowAsync<Exception>(() => client.GetDatabase().PingAsync());
-        (ping is RedisConnectionException or TaskCanceledException).ShouldBeTrue(ping.ToString()); // Client 2.x cancels the call.
+        var pingError = await Should.ThrowAsync<Exception>(() => client.GetDatabase().PingAsync());
+        (pingError is RedisConnectionException or TaskCanceledException).ShouldBeTrue(pingError.ToString()); // Client 2.x cancels the call.
     }
 
-    private static object GetFieldValue(object owner, string field) => owner.GetType().GetField(field, Hidden)!.GetValue(owner)!;
+    private static object GetFieldValue(object owner, string field) => owner.GetType().GetField(field, NonPublicInstance)!.GetValue(owner)!;
 }

@@ -31,12 +31,17 @@ public sealed class StuckClientTests
         await using var server = await RedisServer.StartAsync();
         await using var network = TcpProxy.Start(server.Port);
         await using var locks = Providers.Open(
-            network.Endpoint, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromMinutes(2), TimeSpan.FromSeconds(5)));
+            network.Endpoint,
+            options =>
+            {
+                options.Ttl = TimeSpan.FromMinutes(2);
+                options.OperationDeadline = TimeSpan.FromSeconds(5);
+            });
         var held = await locks.Mutex("held").AcquireAsync(TimeSpan.FromSeconds(30));
 
         network.FreezeConnections();
 
-        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync("other"), "another client took the place of the stuck one", TimeSpan.FromMinutes(1));
+        await Eventually.BecomesTrueAsync(() => locks.CanLockAsync("other"), "the stuck client was replaced", TimeSpan.FromMinutes(1));
         held.ThrowIfLost();
         (await held.ReleaseAsync()).ShouldBeTrue();
     }
@@ -83,7 +88,7 @@ public sealed class StuckClientTests
         await StuckClient.DropConnectionAsync(stuck);
         connection.SearchForPrimary();
 
-        await Eventually.BecomesTrueAsync(() => openedClients.Count > 1, "another client took the place of the stuck one");
+        await Eventually.BecomesTrueAsync(() => openedClients.Count > 1, "the stuck client was replaced");
         var next = await connection.OpenAsync();
         await next.GetDatabase().PingAsync().WithTestTimeout();
         openedClients.ShouldBe([stuck, next]);

@@ -20,10 +20,10 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
 
     [Theory]
     [MemberData(nameof(KindsAndErrors))]
-    public async Task Acquisition_succeeds_if_the_client_fails_the_call_after_the_script_ran(string kind, bool cancels)
+    public async Task Acquisition_succeeds_if_the_client_fails_the_call_after_the_script_ran(string kind, bool isCanceled)
     {
         await using var client = await ConnectAsync();
-        await using var locks = Open(client, cancels, deadline: TimeSpan.FromSeconds(30));
+        await using var locks = Open(client, isCanceled, deadline: TimeSpan.FromSeconds(30));
         _failuresLeft = 3;
 
         var lease = await locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
@@ -34,10 +34,10 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
 
     [Theory]
     [MemberData(nameof(KindsAndErrors))]
-    public async Task Wait_fails_as_unavailable_for_any_client_exception(string kind, bool cancels)
+    public async Task Wait_fails_as_unavailable_for_any_client_exception(string kind, bool isCanceled)
     {
         await using var client = await ConnectAsync();
-        await using var locks = Open(client, cancels, deadline: TimeSpan.FromSeconds(1));
+        await using var locks = Open(client, isCanceled, deadline: TimeSpan.FromSeconds(1));
         await using var holder = await Peer.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         _failuresLeft = int.MaxValue;
 
@@ -63,7 +63,8 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
         await connection.OpenAsync();
         var runner = new ScriptRunner(connection, new KeySpace("locks"), clock);
 
-        var failure = await Should.ThrowAsync<StoreFailure>(() => runner.RunAsync(MutexScripts.All.Check, _ => ["locks:{job}"], ["id"], deadline: clock.Now));
+        var failure = await Should.ThrowAsync<StoreFailure>(
+            () => runner.RunAsync(MutexScripts.All.Check, _ => ["locks:{job}"], ["id"], deadline: clock.Now));
 
         failure.MayHaveRun.ShouldBeFalse();
         sent.ShouldBe(0);
@@ -77,23 +78,24 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
         await using var connection = RedisConnection.Create(network.Endpoint, new MonotonicClock(TimeProvider.System), NullLogger.Instance);
         await connection.OpenAsync().WithTestTimeout();
         await Eventually.BecomesTrueAsync(() => connection.Spare!.Connected is not null, "the spare client is connected");
-        var silent = connection.Spare!.Connected;
+        var frozenSpare = connection.Spare!.Connected;
 
         network.FreezeConnections();
         connection.OnNoReply();
 
-        await Eventually.BecomesTrueAsync(() => connection.Spare.Connected is { } spare && spare != silent, "there is another spare client");
+        await Eventually.BecomesTrueAsync(() => connection.Spare.Connected is { } spare && spare != frozenSpare, "there is another spare client");
     }
 
     private Task<ConnectionMultiplexer> ConnectAsync() => ConnectionMultiplexer.ConnectAsync($"{Server.Endpoint},connectTimeout=60000,asyncTimeout=60000");
 
-    private RedisLockProvider Open(IConnectionMultiplexer client, bool cancels, TimeSpan deadline) => new(
+    private RedisLockProvider Open(IConnectionMultiplexer client, bool isCanceled, TimeSpan deadline) => new(
         UnreliableClient.Around(client, async call =>
         {
             var reply = await call;
-            if (Interlocked.Decrement(ref _failuresLeft) < 0)
+            var shouldFail = Interlocked.Decrement(ref _failuresLeft) >= 0;
+            if (!shouldFail)
                 return reply;
-            throw cancels ? new TaskCanceledException() : new InvalidOperationException("Reading is not allowed after reader was completed.");
+            throw isCanceled ? new TaskCanceledException() : new InvalidOperationException("Reading is not allowed after reader was completed.");
         }),
         new RedisLockOptions { Ttl = Ttl, OperationDeadline = deadline });
 }

@@ -34,9 +34,9 @@ public sealed class UnrecognizedClusterTests : IAsyncLifetime
     {
         await using var connection = Clients.Connect(ConnectionString);
 
-        KnowsCluster(await connection.OpenAsync()).ShouldBeTrue();
+        RecognizesCluster(await connection.OpenAsync()).ShouldBeTrue();
 
-        await Eventually.BecomesTrueAsync(() => KnowsCluster(connection.Spare!.Connected), "the spare client knows it too");
+        await Eventually.BecomesTrueAsync(() => RecognizesCluster(connection.Spare!.Connected), "the spare client recognizes the Cluster");
     }
 
     [Fact]
@@ -48,7 +48,9 @@ public sealed class UnrecognizedClusterTests : IAsyncLifetime
 
         await _node.RestartAsync();
 
-        await Eventually.BecomesTrueAsync(() => KnowsCluster(connection.Current) && KnowsCluster(connection.Spare!.Connected), "both clients know the Cluster");
+        await Eventually.BecomesTrueAsync(
+            () => RecognizesCluster(connection.Current) && RecognizesCluster(connection.Spare!.Connected),
+            "both clients recognize the Cluster");
     }
 
     [Fact]
@@ -56,10 +58,11 @@ public sealed class UnrecognizedClusterTests : IAsyncLifetime
     {
         await using var application = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
 
-        var isMisled = typeof(ConnectionMultiplexer).Assembly.GetName().Version!.Major < 3;
-        KnowsCluster(application).ShouldBe(!isMisled);
-        (ClientView.Diagnose(application, isLibraryManaged: false) ?? "").Contains("protocol=resp3", StringComparison.Ordinal).ShouldBe(isMisled);
+        var missesCluster = typeof(ConnectionMultiplexer).Assembly.GetName().Version!.Major < 3;
+        RecognizesCluster(application).ShouldBe(!missesCluster);
+        var diagnosis = ClientView.Diagnose(application, isLibraryManaged: false) ?? "";
+        diagnosis.Contains("protocol=resp3", StringComparison.Ordinal).ShouldBe(missesCluster);
     }
 
-    private static bool KnowsCluster(IConnectionMultiplexer? client) => client?.GetServers()[0] is { IsConnected: true, ServerType: ServerType.Cluster };
+    private static bool RecognizesCluster(IConnectionMultiplexer? client) => client?.GetServers()[0] is { IsConnected: true, ServerType: ServerType.Cluster };
 }

@@ -7,24 +7,25 @@ namespace RedisLocking.Tests.Connections;
 public class UnreliableClient : DispatchProxy
 {
     private object _inner = null!;
-    private Func<Task<RedisResult>, Task<RedisResult>> _change = null!;
+    private Func<Task<RedisResult>, Task<RedisResult>> _interceptReply = null!;
 
-    public static IConnectionMultiplexer Around(IConnectionMultiplexer client, Func<Task<RedisResult>, Task<RedisResult>> change) => Wrap(client, change);
+    public static IConnectionMultiplexer Around(IConnectionMultiplexer client, Func<Task<RedisResult>, Task<RedisResult>> interceptReply) =>
+        Wrap(client, interceptReply);
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Invoke(_inner, args) switch
     {
-        IDatabase database => Wrap(database, _change),
-        Task<RedisResult> reply => _change(reply),
+        IDatabase database => Wrap(database, _interceptReply),
+        Task<RedisResult> reply => _interceptReply(reply),
         var other => other,
     };
 
-    private static T Wrap<T>(T inner, Func<Task<RedisResult>, Task<RedisResult>> change)
+    private static T Wrap<T>(T inner, Func<Task<RedisResult>, Task<RedisResult>> interceptReply)
         where T : class
     {
         var proxy = Create<T, UnreliableClient>();
         var wrapper = (UnreliableClient)(object)proxy;
         wrapper._inner = inner;
-        wrapper._change = change;
+        wrapper._interceptReply = interceptReply;
         return proxy;
     }
 }
