@@ -10,9 +10,9 @@ namespace RedisLocking.Tests.Deadlocks;
 [Tier.Redis]
 public sealed class DeadlockSearchTests
 {
-    private const string Reports = "locks:waits";
+    private const string ReportsKey = "locks:waits";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan SearchAfter = TimeSpan.FromMilliseconds(50);
 
     [Fact]
@@ -23,7 +23,7 @@ public sealed class DeadlockSearchTests
         using var measured = new Measurements();
         using var log = new RecordedLog(LogLevel.Warning);
 
-        await ShouldHaveOneVictimAsync(() => new RedisLockProvider(Options(server.ConnectionString), loggerFactory: log, meterFactory: measured));
+        await ShouldHaveOneVictimAsync(() => new RedisLockProvider(CreateOptions(server.ConnectionString), loggerFactory: log, meterFactory: measured));
 
         measured.Sum("redislocking.deadlocks", "redislocking.lock.kind=mutex").ShouldBe(1);
         measured.Sum("redislocking.deadlock.victims", "redislocking.lock.kind=mutex").ShouldBe(1);
@@ -44,37 +44,39 @@ public sealed class DeadlockSearchTests
         };
         listener.SetMeasurementEventCallback<long>((_, _, _, _) => throw new InvalidOperationException("A bug of the application."));
         listener.Start();
-        await using var locks = new RedisLockProvider(Options(server.ConnectionString), meterFactory: meters);
-        var slot = locks.Semaphore("smtp", 1);
+        await using var locks = new RedisLockProvider(CreateOptions(server.ConnectionString), meterFactory: meters);
+        var semaphore = locks.Semaphore("smtp", 1);
 
         for (var deadlock = 0; deadlock < 2; deadlock++)
-            (await slot.RunAsync(Long, (_, ct) => slot.TryAcquireAsync(Long, ct).AsTask()).WithTestTimeout()).ShouldBeNull();
+            (await semaphore.RunAsync(LongWait, (_, ct) => semaphore.TryAcquireAsync(LongWait, ct).AsTask()).WithTestTimeout()).ShouldBeNull();
     }
 
     [Theory]
     [Tier.System]
     [InlineData("holds nothing")]
-    [InlineData("is for the first of several")]
+    [InlineData("is for the first of multiple locks")]
     [InlineData("is short")]
     [InlineData("does not search")]
     public async Task Wait_that_cannot_be_a_victim_sends_no_deadlock_detection_command(string wait)
     {
         await using var server = await RedisServer.StartAsync();
-        var options = Options(server.ConnectionString);
-        options.Deadlocks = new() { Detect = wait != "does not search", SearchAfter = wait == "is short" ? Long / 2 : SearchAfter };
+        var options = CreateOptions(server.ConnectionString);
+        options.Deadlocks = new() { Detect = wait != "does not search", SearchAfter = wait == "is short" ? LongWait / 2 : SearchAfter };
         await using var locks = new RedisLockProvider(options);
-        var working = await HoldingFlow.StartAsync(() => locks.Mutex("b").AcquireAsync(Long));
-        await using var held = wait is "holds nothing" or "is for the first of several" ? null : await locks.Mutex("a").AcquireAsync(Long);
+        var working = await HoldingFlow.StartAsync(() => locks.Mutex("b").AcquireAsync(LongWait));
+        var holdsAnotherLock = wait is "is short" or "does not search";
+        await using var held = holdsAnotherLock ? await locks.Mutex("a").AcquireAsync(LongWait) : null;
         await server.CliAsync("CONFIG", "SET", "slowlog-log-slower-than", "0");
 
-        var waiting = (wait == "is for the first of several" ? locks.AllOf("b", "c") : locks.Mutex("b")).AcquireAsync(Long).AsTask();
+        var requested = wait == "is for the first of multiple locks" ? locks.AllOf("b", "c") : locks.Mutex("b");
+        var waiting = requested.AcquireAsync(LongWait).AsTask();
         await Task.Delay(8 * SearchAfter);
         await working.DisposeAsync();
         await (await waiting.WithTestTimeout()).DisposeAsync();
 
         var commands = (await server.CliAsync("SLOWLOG", "GET", "128")).ToString();
         commands.ShouldContain("locks:{b}");
-        commands.ShouldNotContain(Reports);
+        commands.ShouldNotContain(ReportsKey);
     }
 
     [Fact]
@@ -82,9 +84,9 @@ public sealed class DeadlockSearchTests
     {
         await using var server = await RedisServer.StartAsync();
         foreach (var member in new[] { "text", "p {", "p []", """p {"version":2}""", """p {"version":1,"waits":[{"id":1,"lock":""}]}""" })
-            await server.CliAsync("ZADD", Reports, "9000000000000", member);
+            await server.CliAsync("ZADD", ReportsKey, "9000000000000", member);
 
-        await ShouldHaveOneVictimAsync(() => new RedisLockProvider(Options(server.ConnectionString)));
+        await ShouldHaveOneVictimAsync(() => new RedisLockProvider(CreateOptions(server.ConnectionString)));
     }
 
     [Fact]
@@ -92,12 +94,12 @@ public sealed class DeadlockSearchTests
     {
         await using var server = await RedisServer.StartAsync();
         using var log = new RecordedLog(LogLevel.Warning);
-        await server.CliAsync("SET", Reports, "of another program");
+        await server.CliAsync("SET", ReportsKey, "of another program");
 
-        var deadlock = ShouldHaveOneVictimAsync(() => new RedisLockProvider(Options(server.ConnectionString), loggerFactory: log));
+        var deadlock = ShouldHaveOneVictimAsync(() => new RedisLockProvider(CreateOptions(server.ConnectionString), loggerFactory: log));
         await Eventually.BecomesTrueAsync(() => log.Count("The search for deadlocks failed") == 2, "both providers have logged the failure");
         deadlock.IsCompleted.ShouldBeFalse();
-        await server.CliAsync("DEL", Reports);
+        await server.CliAsync("DEL", ReportsKey);
 
         await deadlock;
         log.Count("The search for deadlocks failed").ShouldBe(2);
@@ -110,7 +112,7 @@ public sealed class DeadlockSearchTests
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(DocumentedPermissions.For(DocumentedPermissions.Mutexes));
 
-        await ShouldHaveOneVictimAsync(() => new RedisLockProvider(Options(redis.Server.ConnectionString)));
+        await ShouldHaveOneVictimAsync(() => new RedisLockProvider(CreateOptions(redis.Server.ConnectionString)));
     }
 
     [Fact]
@@ -118,9 +120,11 @@ public sealed class DeadlockSearchTests
     public async Task Cycle_across_two_Cluster_nodes_is_detected()
     {
         await using var cluster = await RedisCluster.StartAsync();
-        (await cluster.GetPrimaryAsync(await cluster.GetSlotAsync("a"))).ShouldNotBe(await cluster.GetPrimaryAsync(await cluster.GetSlotAsync("b")));
+        var primaryOfA = await cluster.GetPrimaryAsync(await cluster.GetSlotAsync("a"));
+        var primaryOfB = await cluster.GetPrimaryAsync(await cluster.GetSlotAsync("b"));
+        primaryOfA.ShouldNotBe(primaryOfB);
 
-        await ShouldHaveOneVictimAsync(() => new RedisLockProvider(Options(cluster.ConnectionString)));
+        await ShouldHaveOneVictimAsync(() => new RedisLockProvider(CreateOptions(cluster.ConnectionString)));
     }
 
     [Fact]
@@ -129,7 +133,7 @@ public sealed class DeadlockSearchTests
     {
         await using RedisServer a = await RedisServer.StartAsync(), b = await RedisServer.StartAsync(), c = await RedisServer.StartAsync();
         var servers = new[] { a, b, c }.OrderBy(server => server.Endpoint, StringComparer.Ordinal).ToList();
-        await servers[0].CliAsync("SET", Reports, "of another program");
+        await servers[0].CliAsync("SET", ReportsKey, "of another program");
         await using (var first = Open())
             await first.InitializeAsync();
 
@@ -138,7 +142,7 @@ public sealed class DeadlockSearchTests
         RedisQuorumLockProvider Open()
         {
             servers.Reverse();
-            var options = Options(connectionString: null);
+            var options = CreateOptions(connectionString: null);
             options.Quorum = servers.ConvertAll(server => server.ConnectionString);
             return new RedisQuorumLockProvider(options);
         }
@@ -151,26 +155,28 @@ public sealed class DeadlockSearchTests
             .Build();
         await using var services = new ServiceCollection().AddRedisLocking(configuration).BuildServiceProvider();
 
-        await Should.ThrowAsync<LockOrderException>(() => services.GetRequiredService<ILockProvider>().AllOf("order:1", "user:1").AcquireAsync(Long).AsTask());
+        await Should.ThrowAsync<LockOrderException>(
+            () => services.GetRequiredService<ILockProvider>().AllOf("order:1", "user:1").AcquireAsync(LongWait).AsTask());
     }
 
-    private static RedisLockOptions Options(string? connectionString) =>
+    private static RedisLockOptions CreateOptions(string? connectionString) =>
         new() { ConnectionString = connectionString, OperationDeadline = TestTimeouts.ServerCall, Deadlocks = { SearchAfter = SearchAfter } };
 
     private static async Task ShouldHaveOneVictimAsync<TProvider>(Func<TProvider> open)
         where TProvider : ILockProvider, IAsyncDisposable
     {
         await using TProvider provider = open(), other = open();
-        var first = await HoldingFlow.StartAsync(() => provider.Mutex("a").AcquireAsync(Long));
-        var second = await HoldingFlow.StartAsync(() => other.Mutex("b").AcquireAsync(Long));
+        var first = await HoldingFlow.StartAsync(() => provider.Mutex("a").AcquireAsync(LongWait));
+        var second = await HoldingFlow.StartAsync(() => other.Mutex("b").AcquireAsync(LongWait));
 
-        (await Task.WhenAll(GetsAsync(first, provider.Mutex("b")), GetsAsync(second, other.Mutex("a"))).WithTestTimeout()).ShouldBe([true, false], ignoreOrder: true);
+        var acquired = await Task.WhenAll(TryAcquireInFlowAsync(first, provider.Mutex("b")), TryAcquireInFlowAsync(second, other.Mutex("a"))).WithTestTimeout();
+        acquired.ShouldBe([true, false], ignoreOrder: true);
     }
 
-    private static async Task<bool> GetsAsync(HoldingFlow<ILockLease> flow, IDistributedLock wanted)
+    private static async Task<bool> TryAcquireInFlowAsync(HoldingFlow<ILockLease> flow, IDistributedLock wanted)
     {
         await using var held = flow;
-        await using var lease = await flow.Start(() => wanted.TryAcquireAsync(Long));
+        await using var lease = await flow.Start(() => wanted.TryAcquireAsync(LongWait));
         return lease is not null;
     }
 }

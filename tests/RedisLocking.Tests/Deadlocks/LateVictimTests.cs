@@ -9,7 +9,7 @@ public sealed class LateVictimTests
 {
     private const string LateRule = """ "quick":false,"try":false,"due":null, """;
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     [Fact]
     public async Task Cycle_that_resolves_on_its_own_is_logged_and_counted_once_and_has_no_victim()
@@ -17,14 +17,14 @@ public sealed class LateVictimTests
         await using var server = await RedisServer.StartAsync();
         using var measured = new Measurements();
         using var log = new RecordedLog(LogLevel.Warning);
-        using var locks = new RedisLockProvider(Options(server), loggerFactory: log, meterFactory: measured);
-        var (wait, blocker) = await CloseCycleAsync(server, locks, LateRule, Long);
+        using var locks = new RedisLockProvider(CreateOptions(server), loggerFactory: log, meterFactory: measured);
+        var (wait, blocker) = await CreateCycleAsync(server, locks, LateRule, LongWait);
 
         await Eventually.BecomesTrueAsync(() => log.Count("a caller in process 412 on web-1 holds 'b' and waits for 'a'") > 0, "the cycle is logged");
         await Task.Delay(TimeSpan.FromSeconds(1));
         await blocker.DisposeAsync();
 
-        await using var granted = await wait.WithTestTimeout();
+        await using var lease = await wait.WithTestTimeout();
         log.Count("Possible deadlock").ShouldBe(1);
         measured.Sum("redislocking.deadlocks", "redislocking.lock.kind=mutex").ShouldBe(1);
         measured.Sum("redislocking.deadlock.victims", "redislocking.lock.kind=mutex").ShouldBe(0);
@@ -34,9 +34,9 @@ public sealed class LateVictimTests
     public async Task A_cycle_with_an_older_wait_of_the_second_release_gets_a_quick_victim()
     {
         await using var server = await RedisServer.StartAsync();
-        using var locks = new RedisLockProvider(Options(server));
+        using var locks = new RedisLockProvider(CreateOptions(server));
 
-        var (wait, _) = await CloseCycleAsync(server, locks, rule: "", Long);
+        var (wait, _) = await CreateCycleAsync(server, locks, rule: "", LongWait);
 
         (await Should.ThrowAsync<LockDeadlockException>(wait.WithTestTimeout())).Cycle[1].Machine.ShouldBe("web-1");
     }
@@ -46,8 +46,8 @@ public sealed class LateVictimTests
     {
         await using var server = await RedisServer.StartAsync();
         using var log = new RecordedLog(LogLevel.Warning);
-        using var locks = new RedisLockProvider(Options(server), loggerFactory: log);
-        var (wait, _) = await CloseCycleAsync(server, locks, LateRule, TimeSpan.FromSeconds(10));
+        using var locks = new RedisLockProvider(CreateOptions(server), loggerFactory: log);
+        var (wait, _) = await CreateCycleAsync(server, locks, LateRule, TimeSpan.FromSeconds(10));
         await Eventually.BecomesTrueAsync(() => log.Count("Possible deadlock") > 0, "the cycle is found");
 
         await server.CliAsync("CLIENT", "PAUSE", "12000");
@@ -55,17 +55,18 @@ public sealed class LateVictimTests
         await Should.ThrowAsync<LockDeadlockException>(wait.WithTestTimeout());
     }
 
-    private static RedisLockOptions Options(RedisServer server) => new() { ConnectionString = server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall };
+    private static RedisLockOptions CreateOptions(RedisServer server) =>
+        new() { ConnectionString = server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall };
 
-    private static async Task<(Task<ILockLease> Wait, ILockLease Blocker)> CloseCycleAsync(
+    private static async Task<(Task<ILockLease> Wait, ILockLease Blocker)> CreateCycleAsync(
         RedisServer server, RedisLockProvider locks, string rule, TimeSpan wait)
     {
         await server.CliAsync("ZADD", "locks:waits", "9000000000000", $$"""
             other {"version":1,"machine":"web-1","pid":412,"confirmed":9000000000000000,"waits":[
             {"id":1,"lock":"a","permits":1,"upgrade":false,"since":1,{{rule}}"owner":null,"holds":[{"lock":"b","token":1}]}]}
             """);
-        var blocker = await HoldingFlow.StartAsync(() => locks.Mutex("b").AcquireAsync(Long));
-        var flow = await HoldingFlow.StartAsync(() => locks.Mutex("a").AcquireAsync(Long));
+        var blocker = await HoldingFlow.StartAsync(() => locks.Mutex("b").AcquireAsync(LongWait));
+        var flow = await HoldingFlow.StartAsync(() => locks.Mutex("a").AcquireAsync(LongWait));
         return (flow.Start(() => locks.Mutex("b").AcquireAsync(wait)), blocker.Lease);
     }
 }

@@ -25,7 +25,7 @@ public sealed class QuickVictimOptionTests
     [InlineData("SearchAfter=00:00:02 QuickVictim=false", false)]
     public void QuickVictim_depends_only_on_options_that_are_present_in_the_configuration(string settings, bool isQuick)
     {
-        var configuration = Configuration(settings);
+        var configuration = CreateConfiguration(settings);
         using var services = new ServiceCollection().AddRedisLocking(configuration).BuildServiceProvider();
 
         // The package uses a generated binder, whereas an application usually binds by reflection.
@@ -37,15 +37,21 @@ public sealed class QuickVictimOptionTests
     public void Setting_Detect_in_code_after_binding_enables_QuickVictim()
     {
         var options = new RedisLockOptions();
-        Configuration("Recursion=Refuse").Bind(options);
+        CreateConfiguration("Recursion=Refuse").Bind(options);
 
         options.Deadlocks.Detect = true;
 
         options.Deadlocks.QuickVictim.ShouldBeTrue();
     }
 
-    private static IConfiguration Configuration(string settings) => new ConfigurationBuilder()
-        .AddInMemoryCollection([new("ConnectionString", "127.0.0.1:1")])
-        .AddInMemoryCollection(settings.Split(' ').Select(setting => setting.Split('=')).ToDictionary(pair => $"Deadlocks:{pair[0]}", string? (pair) => pair[1]))
-        .Build();
+    private static IConfiguration CreateConfiguration(string settings)
+    {
+        var values = settings.Split(' ')
+            .Select(setting => setting.Split('='))
+            .ToDictionary(pair => $"Deadlocks:{pair[0]}", string? (pair) => pair[1]);
+        return new ConfigurationBuilder()
+            .AddInMemoryCollection([new("ConnectionString", "127.0.0.1:1")])
+            .AddInMemoryCollection(values)
+            .Build();
+    }
 }

@@ -10,37 +10,38 @@ public sealed class WaitGraphTests
     [Theory]
     [InlineData(4, false)]
     [InlineData(5, true)]
-    public void Wait_is_part_of_a_cycle_only_if_it_was_confirmed_after_the_youngest_wait_started(int confirmed, bool counts) =>
-        Victims(Wait(1, "a", "b", confirmed: confirmed), Wait(5, "b", "a")).ShouldBe(counts ? [5] : []);
+    public void Wait_is_part_of_a_cycle_only_if_it_was_confirmed_after_the_youngest_wait_started(int confirmed, bool isCycle) =>
+        FindVictims(CreateWait(1, "a", "b", confirmed: confirmed), CreateWait(5, "b", "a")).ShouldBe(isCycle ? [5] : []);
 
     [Fact]
     public void Two_waits_of_the_same_age_have_the_same_victim_in_either_order()
     {
-        var first = Wait(1, "a", "b", since: 7);
-        var second = Wait(2, "b", "a", since: 7);
+        var first = CreateWait(1, "a", "b", since: 7);
+        var second = CreateWait(2, "b", "a", since: 7);
 
-        Victims(first, second).ShouldBe([2]);
-        Victims(second, first).ShouldBe([2]);
+        FindVictims(first, second).ShouldBe([2]);
+        FindVictims(second, first).ShouldBe([2]);
     }
 
     [Fact]
     public void Cycle_that_is_resolved_by_an_older_victim_has_no_second_victim() =>
-        Victims(Wait(1, holds: "catalog", "a"), Wait(2, holds: "a", "catalog"), Wait(3, holds: "catalog", "a")).ShouldBe([2]);
+        FindVictims(CreateWait(1, holds: "catalog", "a"), CreateWait(2, holds: "a", "catalog"), CreateWait(3, holds: "catalog", "a")).ShouldBe([2]);
 
     [Fact]
     public void Tasks_that_share_a_permit_count_as_one_holder() =>
-        Victims(Wait(1, "smtp", "a", token: 9), Wait(2, "smtp", "a", token: 9), Wait(3, "a", "smtp", permits: 2)).ShouldBeEmpty();
+        FindVictims(CreateWait(1, "smtp", "a", token: 9), CreateWait(2, "smtp", "a", token: 9), CreateWait(3, "a", "smtp", permits: 2)).ShouldBeEmpty();
 
     [Theory]
     [InlineData(4, false)]
     [InlineData(5, true)]
-    public void Older_victim_must_also_be_confirmed_after_the_youngest_wait_started(int confirmed, bool counts) =>
-        Victims(Wait(1, "a", "b", confirmed: confirmed, isTry: true), Wait(5, "b", "a")).ShouldBe(counts ? [1] : []);
+    public void Older_victim_must_also_be_confirmed_after_the_youngest_wait_started(int confirmed, bool isCycle) =>
+        FindVictims(CreateWait(1, "a", "b", confirmed: confirmed, isTry: true), CreateWait(5, "b", "a")).ShouldBe(isCycle ? [1] : []);
 
     [Fact]
     public void TryAcquire_wait_becomes_the_victim_when_another_wait_in_its_cycle_is_due()
     {
-        var cycle = Cycles(Wait(1, "a", "b", rule: VictimRule.Late, isTry: true), Wait(2, "b", "a", rule: VictimRule.Late, due: 200)).ShouldHaveSingleItem();
+        var cycle = FindCycles(CreateWait(1, "a", "b", rule: VictimRule.Late, isTry: true), CreateWait(2, "b", "a", rule: VictimRule.Late, due: 200))
+            .ShouldHaveSingleItem();
 
         (cycle.Victim.Id.Number, cycle.Due.TotalSeconds, cycle.IsDue(Now)).ShouldBe((1, 200, false));
     }
@@ -49,26 +50,26 @@ public sealed class WaitGraphTests
     [InlineData(98, false)]
     [InlineData(99, true)]
     public void Stale_copy_of_a_report_does_not_make_a_cycle_due(int confirmed, bool isDue) =>
-        Cycles(Wait(1, "a", "b", rule: VictimRule.Late, confirmed: confirmed), Wait(2, "b", "a", rule: VictimRule.Late, due: 100))[0].IsDue(Now)
+        FindCycles(CreateWait(1, "a", "b", rule: VictimRule.Late, confirmed: confirmed), CreateWait(2, "b", "a", rule: VictimRule.Late, due: 100))[0].IsDue(Now)
             .ShouldBe(isDue);
 
     [Fact]
     public void Victim_that_is_not_due_does_not_hide_a_cycle_that_is_due() =>
-        Cycles(Wait(1, "catalog", "a", rule: VictimRule.Late), Wait(2, "a", "catalog", rule: VictimRule.Late, due: 200),
-            Wait(3, "catalog", "a", rule: VictimRule.Late, due: 100))
+        FindCycles(CreateWait(1, "catalog", "a", rule: VictimRule.Late), CreateWait(2, "a", "catalog", rule: VictimRule.Late, due: 200),
+            CreateWait(3, "catalog", "a", rule: VictimRule.Late, due: 100))
             .Single(cycle => cycle.IsDue(Now)).Victim.Id.Number.ShouldBe(3);
 
     [Fact]
     public void Wait_of_a_provider_with_QuickVictim_is_chosen_as_the_victim_immediately()
     {
-        var cycle = Cycles(Wait(1, "a", "b", due: 300), Wait(2, "b", "a", rule: VictimRule.Late, isTry: true, due: 200)).ShouldHaveSingleItem();
+        var cycle = FindCycles(CreateWait(1, "a", "b", due: 300), CreateWait(2, "b", "a", rule: VictimRule.Late, isTry: true, due: 200)).ShouldHaveSingleItem();
 
         (cycle.Victim.Id.Number, cycle.IsDue(Now)).ShouldBe((1, true));
     }
 
     [Fact]
     public void Cycle_that_the_second_release_resolves_gets_no_additional_victim() =>
-        Victims(Wait(1, "a", "b", isTry: true), Wait(2, "b", "a", rule: VictimRule.Youngest)).ShouldBeEmpty();
+        FindVictims(CreateWait(1, "a", "b", isTry: true), CreateWait(2, "b", "a", rule: VictimRule.Youngest)).ShouldBeEmpty();
 
     [Fact]
     public void Victims_in_random_graphs_are_necessary_and_sufficient_for_all_other_waits_to_finish()
@@ -77,35 +78,43 @@ public sealed class WaitGraphTests
         var victims = 0;
         for (var round = 0; round < 500; round++)
         {
-            var waits = Enumerable.Range(1, 8).Select(id => (id, Wanted: random.Next(6)))
-                .Select(request => Wait(
-                    request.id, $"lock:{random.Next(6)}", $"lock:{request.Wanted}", permits: 1 + (request.Wanted % 2),
-                    rule: random.Next(2) == 0 ? VictimRule.Late : VictimRule.Quick, isTry: random.Next(2) == 0, due: random.Next(10, 20))).ToArray();
+            var waits = Enumerable.Range(1, 8).Select(id => CreateRandomWait(random, id)).ToArray();
             random.Shuffle(waits);
 
             var chosen = WaitGraph.FindCycles(waits, Now).Select(cycle => cycle.Victim).ToList();
 
-            Unfinished([.. waits.Except(chosen)]).ShouldBeEmpty();
-            chosen.ForEach(victim => Unfinished([.. waits.Except(chosen), victim]).ShouldContain(victim));
+            FindUnfinished([.. waits.Except(chosen)]).ShouldBeEmpty();
+            foreach (var victim in chosen)
+                FindUnfinished([.. waits.Except(chosen), victim]).ShouldContain(victim);
             victims += chosen.Count;
         }
 
         victims.ShouldBeGreaterThan(100);
     }
 
+    private static WaitRecord CreateRandomWait(Random random, int id)
+    {
+        var wanted = random.Next(6);
+        var held = random.Next(6);
+        var rule = random.Next(2) == 0 ? VictimRule.Late : VictimRule.Quick;
+        var isTry = random.Next(2) == 0;
+        var due = random.Next(10, 20);
+        return CreateWait(id, $"lock:{held}", $"lock:{wanted}", permits: 1 + (wanted % 2), rule: rule, isTry: isTry, due: due);
+    }
+
     // Returns the waits that remain after each caller that can acquire its lock has done so and finished.
-    private static List<WaitRecord> Unfinished(List<WaitRecord> waits)
+    private static List<WaitRecord> FindUnfinished(List<WaitRecord> waits)
     {
         while (waits.Find(wait => waits.Count(other => other.Holds[0].Name == wait.Name) < wait.Permits) is { } finished)
             waits.Remove(finished);
         return waits;
     }
 
-    private static List<WaitCycle> Cycles(params WaitRecord[] waits) => WaitGraph.FindCycles(waits, Now);
+    private static List<WaitCycle> FindCycles(params WaitRecord[] waits) => WaitGraph.FindCycles(waits, Now);
 
-    private static long[] Victims(params WaitRecord[] waits) => [.. Cycles(waits).Select(cycle => cycle.Victim.Id.Number)];
+    private static long[] FindVictims(params WaitRecord[] waits) => [.. FindCycles(waits).Select(cycle => cycle.Victim.Id.Number)];
 
-    private static WaitRecord Wait(
+    private static WaitRecord CreateWait(
         int id, string holds, string wants, int? since = null, int confirmed = 100, int permits = 1, int? token = null,
         VictimRule rule = VictimRule.Quick, bool isTry = false, int? due = null)
     => new()

@@ -40,7 +40,7 @@ public sealed class DetachedAcquireLostReplyTests : LostReplyTestBase
     public async Task Concurrent_detached_and_regular_acquisitions_are_exclusive_and_get_increasing_tokens()
     {
         var holders = 0;
-        var last = 0L;
+        var lastToken = 0L;
         var total = 0;
         await Task.WhenAll(Enumerable.Range(0, 16).Select(async number =>
         {
@@ -55,7 +55,8 @@ public sealed class DetachedAcquireLostReplyTests : LostReplyTestBase
                     continue;
                 }
 
-                var detached = locks.Attach((await locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.FromMinutes(1))).ShouldNotBeNull());
+                var handle = await locks.Mutex("document:42").TryAcquireDetachedAsync(TimeSpan.FromMinutes(1));
+                var detached = locks.Attach(handle.ShouldNotBeNull());
                 await HoldAsync(detached.FencingToken);
                 (await detached.ReleaseAsync()).ShouldBeTrue();
             }
@@ -67,8 +68,8 @@ public sealed class DetachedAcquireLostReplyTests : LostReplyTestBase
         async Task HoldAsync(FencingToken token)
         {
             Interlocked.Increment(ref holders).ShouldBe(1);
-            token.Value.ShouldBeGreaterThan(last);
-            last = token.Value;
+            token.Value.ShouldBeGreaterThan(lastToken);
+            lastToken = token.Value;
             total++;
             await Task.Yield();
             Interlocked.Decrement(ref holders);

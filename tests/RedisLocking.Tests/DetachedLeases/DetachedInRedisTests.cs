@@ -10,9 +10,10 @@ namespace RedisLocking.Tests.DetachedLeases;
 [Tier.Redis]
 public sealed class DetachedInRedisTests : DedicatedRedisTestBase
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(5);
 
-    private Peer _others = null!, _peer = null!;
+    private Peer _others = null!;
+    private Peer _peer = null!;
 
     public override async ValueTask InitializeAsync()
     {
@@ -25,20 +26,20 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     public async Task Redis_stores_the_verifier_and_token_of_a_handle_but_not_its_secret()
     {
         var handle = await (await _peer.Locks.Mutex("document:42", new LeaseOptions { Owner = "ann/1" }).AcquireAsync(TimeSpan.Zero).WithTestTimeout())
-            .DetachAsync(Long).WithTestTimeout();
+            .DetachAsync(LongDuration).WithTestTimeout();
 
         var value = (await Server.CliAsync("GET", "locks:{document:42}")).Text!;
         value.ShouldMatch("^v1/~detached/0/ann%2F1/[0-9a-f]{32}/[0-9]+$");
         value.ShouldEndWith($"/{_others.Locks.Attach(handle).FencingToken}");
-        (await Server.CliAsync("PTTL", "locks:{document:42}")).Number.ShouldBeInRange(1, (long)Long.TotalMilliseconds);
+        (await Server.CliAsync("PTTL", "locks:{document:42}")).Number.ShouldBeInRange(1, (long)LongDuration.TotalMilliseconds);
     }
 
     [Fact]
     public async Task Waiter_in_the_detaching_process_acquires_the_lock_when_another_process_releases_the_handle()
     {
         var lease = await _peer.Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = _peer.Locks.Mutex("document:42").AcquireAsync(Long).AsTask();
-        var handle = await lease.DetachAsync(Long).WithTestTimeout();
+        var waiting = _peer.Locks.Mutex("document:42").AcquireAsync(LongDuration).AsTask();
+        var handle = await lease.DetachAsync(LongDuration).WithTestTimeout();
         await Server.UntilQueuedAsync("locks:{document:42}");
         waiting.IsCompleted.ShouldBeFalse();
 
@@ -51,7 +52,7 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     [Fact]
     public async Task Transaction_can_be_guarded_by_a_lease_obtained_from_a_handle()
     {
-        var handle = await (await _peer.Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(Long).WithTestTimeout();
+        var handle = await (await _peer.Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongDuration).WithTestTimeout();
         await using var lease = await _others.Locks.Attach(handle).HoldAsync().WithTestTimeout();
         using var redis = await TransactionClient.ConnectAsync(Server);
 
@@ -84,7 +85,7 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
         var reader = await _peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var handle = await writer.DetachAsync(Long).WithTestTimeout();
+        var handle = await writer.DetachAsync(LongDuration).WithTestTimeout();
 
         (await _others.Locks.ReadLock("catalog").TryAcquireAsync()).ShouldBeNull();
         await using (var held = await _others.Locks.Attach(handle).HoldAsync().WithTestTimeout())

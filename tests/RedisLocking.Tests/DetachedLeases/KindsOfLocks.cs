@@ -15,5 +15,6 @@ internal static class KindsOfLocks
     };
 
     /// <summary>Returns a lock with the same name that conflicts with the specified kind.</summary>
-    public static IDistributedLock ConflictingLock(this ILockProvider locks, string kind, LockName name) => locks.LockAs(kind == "reader" ? "writer" : kind, name);
+    public static IDistributedLock ConflictingLock(this ILockProvider locks, string kind, LockName name) =>
+        locks.LockAs(kind == "reader" ? "writer" : kind, name);
 }

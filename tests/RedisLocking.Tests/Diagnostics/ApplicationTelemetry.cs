@@ -10,7 +10,7 @@ internal sealed class ApplicationTelemetry : ILoggerFactory, ILogger
     private readonly MeterListener _listener = new();
     private volatile Task _fault = Task.CompletedTask;
     private TaskCompletionSource _blocked = new();
-    private int _inside;
+    private int _activeCalls;
 
     public ApplicationTelemetry()
     {
@@ -19,9 +19,9 @@ internal sealed class ApplicationTelemetry : ILoggerFactory, ILogger
             if (instrument.Meter.Scope == Measured)
                 listener.EnableMeasurementEvents(instrument);
         };
-        _listener.SetMeasurementEventCallback<long>((_, _, _, _) => Misbehave());
-        _listener.SetMeasurementEventCallback<int>((_, _, _, _) => Misbehave());
-        _listener.SetMeasurementEventCallback<double>((_, _, _, _) => Misbehave());
+        _listener.SetMeasurementEventCallback<long>((_, _, _, _) => ApplyFault());
+        _listener.SetMeasurementEventCallback<int>((_, _, _, _) => ApplyFault());
+        _listener.SetMeasurementEventCallback<double>((_, _, _, _) => ApplyFault());
         _listener.Start();
     }
 
@@ -29,10 +29,14 @@ internal sealed class ApplicationTelemetry : ILoggerFactory, ILogger
 
     public RecordedLog Logged { get; } = new(LogLevel.Information);
 
-    /// <summary>Gets whether a thread is currently inside the logger or the listener.</summary>
-    public bool IsBusy => Volatile.Read(ref _inside) > 0;
+    /// <summary>Gets a value indicating whether a thread is currently inside the logger or the listener.</summary>
+    public bool IsBusy => Volatile.Read(ref _activeCalls) > 0;
 
-    public void Block() => _fault = (_blocked = new TaskCompletionSource()).Task;
+    public void Block()
+    {
+        _blocked = new TaskCompletionSource();
+        _fault = _blocked.Task;
+    }
 
     public void Unblock() => _blocked.TrySetResult();
 
@@ -49,7 +53,7 @@ internal sealed class ApplicationTelemetry : ILoggerFactory, ILogger
 
     public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
-        Misbehave();
+        ApplyFault();
         Logged.Log(logLevel, eventId, state, exception, formatter);
     }
 
@@ -60,16 +64,16 @@ internal sealed class ApplicationTelemetry : ILoggerFactory, ILogger
         Measured.Dispose();
     }
 
-    private void Misbehave()
+    private void ApplyFault()
     {
-        Interlocked.Increment(ref _inside);
+        Interlocked.Increment(ref _activeCalls);
         try
         {
             _fault.GetAwaiter().GetResult();
         }
         finally
         {
-            Interlocked.Decrement(ref _inside);
+            Interlocked.Decrement(ref _activeCalls);
         }
     }
 }

@@ -58,34 +58,35 @@ public sealed class LockActivitiesTests(RedisServerFixture redis)
         await using var first = Providers.Open(redis.Server, options => options.KeyPrefix = prefix);
         await using var second = Providers.Open(redis.Server, options => options.KeyPrefix = prefix);
         await (await second.Mutex("connect").AcquireAsync(TimeSpan.Zero)).DisposeAsync();
-        Activity? waited = null;
+        Activity? waiterSpan = null;
         using var spans = new ActivityListener
         {
             ShouldListenTo = candidate => candidate.Name == "RedisLocking",
             ActivityStopped = span =>
             {
-                if (span.OperationName == "lock.acquire" && span.GetTagItem("redislocking.lock.name") is string tag && tag == name && span.Links.Any())
-                    waited = span;
+                var isAcquireOfLock = span.OperationName == "lock.acquire" && span.GetTagItem("redislocking.lock.name") is string tag && tag == name;
+                if (isAcquireOfLock && span.Links.Any())
+                    waiterSpan = span;
             },
         };
         ActivitySource.AddActivityListener(spans);
 
-        var holding = source.StartActivity("the holder's request").ShouldNotBeNull();
+        var holderSpan = source.StartActivity("the holder's request").ShouldNotBeNull();
         var lease = await first.Mutex(name).AcquireAsync(TimeSpan.Zero);
-        holding.Stop();
+        holderSpan.Stop();
         Activity.Current = null;
         await UntilTracedAsync(prefix, name);
         var next = second.Mutex(name).AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
         await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("EXISTS", $"{prefix}:{{{name}}}:queue")).Number == 1, "a caller is waiting");
         await lease.DisposeAsync();
-        var granted = await next.WithTestTimeout();
+        var nextLease = await next.WithTestTimeout();
 
-        waited.ShouldNotBeNull().Links.ShouldHaveSingleItem().Context.TraceId.ShouldBe(holding.TraceId);
-        await granted.DisposeAsync();
+        waiterSpan.ShouldNotBeNull().Links.ShouldHaveSingleItem().Context.TraceId.ShouldBe(holderSpan.TraceId);
+        await nextLease.DisposeAsync();
         await Eventually.BecomesTrueAsync(async () => await redis.Server.KeysAsync(prefix) is [_], "only the counter is left");
     }
 
     private Task UntilTracedAsync(string prefix, string name) => Eventually.BecomesTrueAsync(
-        async () =>
-            (await redis.Server.CliAsync("EXISTS", $"{prefix}:{{{name}}}:trace")).Number == 1, "the trace context of the holder is stored");
+        async () => (await redis.Server.CliAsync("EXISTS", $"{prefix}:{{{name}}}:trace")).Number == 1,
+        "the trace context of the holder is stored");
 }

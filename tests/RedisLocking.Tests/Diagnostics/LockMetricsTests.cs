@@ -6,7 +6,7 @@ namespace RedisLocking.Tests.Diagnostics;
 [Tier.System]
 public sealed class LockMetricsTests : IAsyncLifetime
 {
-    private const string Mutex = "redislocking.lock.kind=mutex";
+    private const string MutexTag = "redislocking.lock.kind=mutex";
 
     private readonly Measurements _measured = new();
     private RedisServer _server = null!;
@@ -31,31 +31,32 @@ public sealed class LockMetricsTests : IAsyncLifetime
     public async Task Acquisitions_waits_holds_and_leases_held_are_measured_by_result()
     {
         var lease = await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
-        _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(1);
+        _measured.Sum("redislocking.leases.held", MutexTag).ShouldBe(1);
         (await _locks.Mutex("a").TryAcquireAsync()).ShouldBeNull();
-        using (var cancelled = new CancellationTokenSource())
+        using (var cancellation = new CancellationTokenSource())
         {
-            var waiting = _locks.Mutex("a").TryAcquireAsync(TimeSpan.FromMinutes(1), cancelled.Token).AsTask();
-            await cancelled.CancelAsync();
+            var waiting = _locks.Mutex("a").TryAcquireAsync(TimeSpan.FromMinutes(1), cancellation.Token).AsTask();
+            await cancellation.CancelAsync();
             await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
         }
 
-        await Eventually.BecomesTrueAsync(() => _measured.Sum("redislocking.renewals", $"{Mutex} redislocking.result=renewed") >= 1, "a renewal was counted");
+        await Eventually.BecomesTrueAsync(
+            () => _measured.Sum("redislocking.renewals", $"{MutexTag} redislocking.result=renewed") >= 1, "a renewal was counted");
         await lease.DisposeAsync();
         await _server.KillAsync();
         await Should.ThrowAsync<LockUnavailableException>(async () => await _locks.Mutex("a").TryAcquireAsync());
 
         foreach (var result in new[] { "granted", "conflict", "cancelled", "unavailable" })
         {
-            _measured.Sum("redislocking.acquisitions", $"{Mutex} redislocking.result={result}").ShouldBe(1, result);
-            _measured.Count("redislocking.wait.duration", $"{Mutex} redislocking.result={result}").ShouldBe(1, result);
+            _measured.Sum("redislocking.acquisitions", $"{MutexTag} redislocking.result={result}").ShouldBe(1, result);
+            _measured.Count("redislocking.wait.duration", $"{MutexTag} redislocking.result={result}").ShouldBe(1, result);
         }
 
         _measured.Tags("redislocking.acquisitions").Length.ShouldBe(4);
-        _measured.Sum("redislocking.wait.duration", $"{Mutex} redislocking.result=cancelled").ShouldBeInRange(double.Epsilon, 20);
-        _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(0);
-        _measured.Count("redislocking.hold.duration", Mutex).ShouldBe(1);
-        _measured.Sum("redislocking.releases", $"{Mutex} redislocking.result=released").ShouldBe(1);
+        _measured.Sum("redislocking.wait.duration", $"{MutexTag} redislocking.result=cancelled").ShouldBeInRange(double.Epsilon, 20);
+        _measured.Sum("redislocking.leases.held", MutexTag).ShouldBe(0);
+        _measured.Count("redislocking.hold.duration", MutexTag).ShouldBe(1);
+        _measured.Sum("redislocking.releases", $"{MutexTag} redislocking.result=released").ShouldBe(1);
     }
 
     [Fact]
@@ -75,16 +76,16 @@ public sealed class LockMetricsTests : IAsyncLifetime
         // The holder is notified before the loss is counted.
         await Eventually.BecomesTrueAsync(() => _measured.Tags("redislocking.leases.lost").Length == 3, "all three losses were counted");
         foreach (var reason in new[] { "refused", "max_hold", "expired" })
-            _measured.Sum("redislocking.leases.lost", $"{Mutex} redislocking.reason={reason}").ShouldBe(1, reason);
-        _measured.Sum("redislocking.renewals", $"{Mutex} redislocking.result=refused").ShouldBe(1);
-        _measured.Sum("redislocking.releases", $"{Mutex} redislocking.result=not_ours").ShouldBe(1);
-        _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(0);
+            _measured.Sum("redislocking.leases.lost", $"{MutexTag} redislocking.reason={reason}").ShouldBe(1, reason);
+        _measured.Sum("redislocking.renewals", $"{MutexTag} redislocking.result=refused").ShouldBe(1);
+        _measured.Sum("redislocking.releases", $"{MutexTag} redislocking.result=not_ours").ShouldBe(1);
+        _measured.Sum("redislocking.leases.held", MutexTag).ShouldBe(0);
     }
 
     [Fact]
     public async Task Detached_lease_records_renewals_and_releases_but_no_hold_duration()
     {
-        const string Read = "redislocking.lock.kind=read";
+        const string ReadTag = "redislocking.lock.kind=read";
         var lease = _locks.Attach((await _locks.ReadLock("a", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) }).TryAcquireDetachedAsync(TimeSpan.Zero))!);
 
         await lease.RenewAsync();
@@ -96,11 +97,11 @@ public sealed class LockMetricsTests : IAsyncLifetime
             Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().AsTask()));
 
         foreach (var result in new[] { "renewed", "refused", "unavailable" })
-            _measured.Sum("redislocking.renewals", $"{Read} redislocking.result={result}").ShouldBe(1, result);
+            _measured.Sum("redislocking.renewals", $"{ReadTag} redislocking.result={result}").ShouldBe(1, result);
         foreach (var result in new[] { "exchanged", "released", "not_ours", "unavailable" })
-            _measured.Sum("redislocking.releases", $"{Read} redislocking.result={result}").ShouldBe(1, result);
+            _measured.Sum("redislocking.releases", $"{ReadTag} redislocking.result={result}").ShouldBe(1, result);
         _measured.Tags("redislocking.hold.duration").ShouldBeEmpty();
-        _measured.Sum("redislocking.leases.held", Read).ShouldBe(0);
+        _measured.Sum("redislocking.leases.held", ReadTag).ShouldBe(0);
     }
 
     [Fact]
@@ -121,6 +122,6 @@ public sealed class LockMetricsTests : IAsyncLifetime
 
         await _locks.DisposeAsync();
 
-        _measured.Sum("redislocking.leases.lost", $"{Mutex} redislocking.reason=shutdown").ShouldBe(1);
+        _measured.Sum("redislocking.leases.lost", $"{MutexTag} redislocking.reason=shutdown").ShouldBe(1);
     }
 }

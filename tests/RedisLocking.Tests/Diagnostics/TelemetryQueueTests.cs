@@ -16,7 +16,7 @@ public sealed class TelemetryQueueTests : IDisposable
     {
         var logger = new IsolatedLogger(_application);
 
-        await OverfillAsync(logger.LeftUnreleased, by: 7);
+        await OverfillAsync(logger.LeftUnreleased, excess: 7);
         await logger.FlushAsync().WithTestTimeout();
 
         var lines = _application.Logged.Lines;
@@ -35,7 +35,7 @@ public sealed class TelemetryQueueTests : IDisposable
                 metrics.ChangeHeldCount("mutex", -1);
                 metrics.RecordHoldDuration("mutex", TimeSpan.FromSeconds(1));
             },
-            by: 7);
+            excess: 7);
         await metrics.FlushAsync().WithTestTimeout();
 
         _application.Measured.Sum("redislocking.leases.held", "redislocking.lock.kind=mutex").ShouldBe(-(TelemetryQueue.Capacity + 8));
@@ -43,7 +43,7 @@ public sealed class TelemetryQueueTests : IDisposable
     }
 
     /// <summary>Writes one item that blocks the application, and then more items than the queue can hold.</summary>
-    private async Task OverfillAsync(Action<int> write, int by)
+    private async Task OverfillAsync(Action<int> write, int excess)
     {
         _application.Block();
         using (TimeCritical.Enter())
@@ -51,7 +51,7 @@ public sealed class TelemetryQueueTests : IDisposable
         await Eventually.BecomesTrueAsync(() => _application.IsBusy, "the application has the first item");
         using (TimeCritical.Enter())
         {
-            for (var number = 1; number <= TelemetryQueue.Capacity + by; number++)
+            for (var number = 1; number <= TelemetryQueue.Capacity + excess; number++)
                 write(number);
         }
 

@@ -27,12 +27,12 @@ public sealed class ZeroCountsTests(RedisServerFixture redis)
         Collect(factory);
 
         var name = $"redislocking.{counter}";
-        late.Tags(name).ShouldBe(Kinds.SelectMany(kind => values.Split(' ').Select(value => TagsOf(kind, tag, value))), ignoreOrder: true);
+        late.Tags(name).ShouldBe(Kinds.SelectMany(kind => values.Split(' ').Select(value => FormatTags(kind, tag, value))), ignoreOrder: true);
         late.Tags(name).SelectMany(tags => late.Values(name, tags)).ShouldAllBe(value => value == 0);
         late.Values("redislocking.sweeps", "").ShouldBe([0]);
     }
 
-    private static string TagsOf(string kind, string? tag, string value) => tag is null
+    private static string FormatTags(string kind, string? tag, string value) => tag is null
         ? $"redislocking.lock.kind={kind}"
         : string.Join(' ', new[] { $"redislocking.lock.kind={kind}", $"redislocking.{tag}={value}" }.Order(StringComparer.Ordinal));
 

@@ -12,9 +12,9 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
 
     private RedisServer Server => redis.Server;
 
-    private string Lock => $"{_prefix}:{{billing}}";
+    private string LockKey => $"{_prefix}:{{billing}}";
 
-    private string Leader => Lock + ":leader";
+    private string LeaderKey => LockKey + ":leader";
 
     [Fact]
     public async Task Leader_is_stored_as_a_lock_and_a_hash_that_identifies_its_lease()
@@ -22,12 +22,12 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await using var locks = Open();
         await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
 
-        (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", Lock, Leader], ignoreOrder: true);
-        (await Server.CliAsync("GET", Lock)).Text.ShouldBe(leadership.LeaseId);
+        (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", LockKey, LeaderKey], ignoreOrder: true);
+        (await Server.CliAsync("GET", LockKey)).Text.ShouldBe(leadership.LeaseId);
         leadership.LeaseId.ShouldEndWith("e");
-        (await Server.CliAsync("HMGET", Leader, "id", "token", "value", "revision"))
+        (await Server.CliAsync("HMGET", LeaderKey, "id", "token", "value", "revision"))
             .Texts.ShouldBe([leadership.LeaseId, $"{leadership.FencingToken}", "server-1", "1"]);
-        (await Server.CliAsync("PTTL", Leader)).Number.ShouldBeInRange(50_000, 60_000);
+        (await Server.CliAsync("PTTL", LeaderKey)).Number.ShouldBeInRange(50_000, 60_000);
     }
 
     [Fact]
@@ -44,9 +44,10 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     public async Task Leader_whose_key_is_deleted_detects_the_loss_before_its_next_renewal()
     {
         await using var locks = Open();
-        await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromHours(1) }).CampaignAsync("server-1").WithTestTimeout();
+        await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromHours(1) })
+            .CampaignAsync("server-1").WithTestTimeout();
 
-        await Server.CliAsync("DEL", Lock);
+        await Server.CliAsync("DEL", LockKey);
 
         await leadership.Lost.WaitForCancellationAsync();
     }
@@ -57,13 +58,14 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     public async Task Leadership_check_does_not_modify_the_lock_key()
     {
         await using var locks = Open();
-        await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromHours(1) }).CampaignAsync("server-1").WithTestTimeout();
-        await Server.CliAsync("PEXPIRE", Lock, "1800000");
+        await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromHours(1) })
+            .CampaignAsync("server-1").WithTestTimeout();
+        await Server.CliAsync("PEXPIRE", LockKey, "1800000");
 
         await Task.Delay(2500);
 
         leadership.ThrowIfLost();
-        (await Server.CliAsync("PTTL", Lock)).Number.ShouldBeLessThanOrEqualTo(1_800_000);
+        (await Server.CliAsync("PTTL", LockKey)).Number.ShouldBeLessThanOrEqualTo(1_800_000);
     }
 
     [Fact]
@@ -88,7 +90,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await Task.Delay(3500);
         leadership.ThrowIfLost();
         (await locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("server-1");
-        (await Server.CliAsync("PTTL", Leader)).Number.ShouldBeGreaterThan((await Server.CliAsync("PTTL", Lock)).Number);
+        (await Server.CliAsync("PTTL", LeaderKey)).Number.ShouldBeGreaterThan((await Server.CliAsync("PTTL", LockKey)).Number);
     }
 
     [Fact]
@@ -96,7 +98,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     {
         await using var locks = Open();
         await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
-        await Server.CliAsync("SET", Lock, leadership.LeaseId.Replace("/1", "/2", StringComparison.Ordinal), "PX", "60000");
+        await Server.CliAsync("SET", LockKey, leadership.LeaseId.Replace("/1", "/2", StringComparison.Ordinal), "PX", "60000");
 
         (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
     }
@@ -106,11 +108,11 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     {
         await using var locks = Open();
         await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
-        await Server.CliAsync("DEL", Lock);
+        await Server.CliAsync("DEL", LockKey);
 
         (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
         await Should.ThrowAsync<LockLostException>(() => leadership.ProclaimAsync("still here").AsTask().WithTestTimeout());
-        (await Server.CliAsync("HGET", Leader, "value")).Text.ShouldBe("server-1");
+        (await Server.CliAsync("HGET", LeaderKey, "value")).Text.ShouldBe("server-1");
     }
 
     [Fact]
@@ -121,7 +123,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await leadership.ProclaimAsync("2").AsTask().WithTestTimeout();
 
         var late = await Server.CliAsync(
-            "EVAL", ElectionScripts.Proclaim.Text, "2", Lock, Leader, leadership.LeaseId, $"{leadership.FencingToken}", "1", "1", "30000");
+            "EVAL", ElectionScripts.Proclaim.Text, "2", LockKey, LeaderKey, leadership.LeaseId, $"{leadership.FencingToken}", "1", "1", "30000");
 
         late.Number.ShouldBe(1);
         (await locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("2");
@@ -135,10 +137,10 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         var leadership = (IDetachedLeadership)locks.Attach(handle);
 
         // One process reserves a revision and times out before its proclamation arrives. Another process then proclaims a value.
-        var number = (await Server.CliAsync("EVAL", ElectionScripts.ReserveRevision.Text, "2", Lock, Leader, leadership.LeaseId, "30000")).Number;
+        var revision = (await Server.CliAsync("EVAL", ElectionScripts.ReserveRevision.Text, "2", LockKey, LeaderKey, leadership.LeaseId, "30000")).Number;
         (await leadership.ProclaimAsync("3").WithTestTimeout()).ShouldBeTrue();
         await Server.CliAsync(
-            "EVAL", ElectionScripts.Proclaim.Text, "2", Lock, Leader, leadership.LeaseId, $"{leadership.FencingToken}", $"{number}", "2", "30000");
+            "EVAL", ElectionScripts.Proclaim.Text, "2", LockKey, LeaderKey, leadership.LeaseId, $"{leadership.FencingToken}", $"{revision}", "2", "30000");
 
         (await locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("3");
     }
@@ -149,28 +151,28 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await using var locks = Open();
         var handle = await (await locks.Election("billing").CampaignAsync("1").WithTestTimeout()).DetachAsync().WithTestTimeout();
         var leadership = (IDetachedLeadership)locks.Attach(handle);
-        await Server.CliAsync("DEL", Leader);
+        await Server.CliAsync("DEL", LeaderKey);
 
-        (await Server.CliAsync("EVAL", ElectionScripts.ReserveRevision.Text, "2", Lock, Leader, leadership.LeaseId, "30000")).Number.ShouldBe(1);
+        (await Server.CliAsync("EVAL", ElectionScripts.ReserveRevision.Text, "2", LockKey, LeaderKey, leadership.LeaseId, "30000")).Number.ShouldBe(1);
         (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
-        (await Server.CliAsync("PTTL", Leader)).Number.ShouldBeInRange(1, 60_000);
+        (await Server.CliAsync("PTTL", LeaderKey)).Number.ShouldBeInRange(1, 60_000);
         (await leadership.ProclaimAsync("2").WithTestTimeout()).ShouldBeTrue();
 
         (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull().Value.ShouldBe("2");
-        (await Server.CliAsync("HGET", Leader, "revision")).Text.ShouldBe("2");
+        (await Server.CliAsync("HGET", LeaderKey, "revision")).Text.ShouldBe("2");
     }
 
     [Fact]
     public async Task Campaign_fails_and_leaves_a_leader_key_with_foreign_data_unchanged()
     {
         await using var locks = Open();
-        await Server.CliAsync("SET", Leader, "mine");
+        await Server.CliAsync("SET", LeaderKey, "mine");
 
         var exception = await Should.ThrowAsync<LockUnavailableException>(() => locks.Election("billing").CampaignAsync("a").WithTestTimeout());
 
         exception.Message.ShouldContain("is kept in something that this version did not write");
-        (await Server.CliAsync("GET", Leader)).Text.ShouldBe("mine");
-        (await Server.CliAsync("EXISTS", Lock)).Number.ShouldBe(0);
+        (await Server.CliAsync("GET", LeaderKey)).Text.ShouldBe("mine");
+        (await Server.CliAsync("EXISTS", LockKey)).Number.ShouldBe(0);
     }
 
     [Fact]
@@ -183,7 +185,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await using var successor = await second.WithTestTimeout();
 
         successor.LeaseId.ShouldNotBe(first.LeaseId);
-        (await Server.CliAsync("HGET", Leader, "id")).Text.ShouldBe(successor.LeaseId);
+        (await Server.CliAsync("HGET", LeaderKey, "id")).Text.ShouldBe(successor.LeaseId);
     }
 
     private RedisLockProvider Open() => Providers.Open(Server, options => options.KeyPrefix = _prefix);

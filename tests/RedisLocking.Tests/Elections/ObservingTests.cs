@@ -6,7 +6,7 @@ namespace RedisLocking.Tests.Elections;
 [Tier.Redis]
 public sealed class ObservingTests
 {
-    private const string Lock = "locks:{billing}";
+    private const string LockKey = "locks:{billing}";
 
     [Fact]
     public async Task Change_without_a_notification_is_detected_by_the_next_poll()
@@ -15,13 +15,13 @@ public sealed class ObservingTests
         await using var locks = Providers.Open(server);
         await using var leadership = await locks.Election("billing").CampaignAsync("a").WithTestTimeout();
         await using var changes = Observe(locks);
-        (await NextAsync(changes))!.Value.ShouldBe("a");
+        (await ReadNextLeaderAsync(changes))!.Value.ShouldBe("a");
 
         // Change the key directly, as with redis-cli, so that no script publishes a notification.
-        await server.CliAsync("HSET", Lock + ":leader", "value", "b", "revision", "2");
-        (await NextAsync(changes))!.Value.ShouldBe("b");
-        await server.CliAsync("DEL", Lock);
-        (await NextAsync(changes)).ShouldBeNull();
+        await server.CliAsync("HSET", LockKey + ":leader", "value", "b", "revision", "2");
+        (await ReadNextLeaderAsync(changes))!.Value.ShouldBe("b");
+        await server.CliAsync("DEL", LockKey);
+        (await ReadNextLeaderAsync(changes)).ShouldBeNull();
     }
 
     [Fact]
@@ -30,13 +30,13 @@ public sealed class ObservingTests
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);
         await using var changes = Observe(locks);
-        (await NextAsync(changes)).ShouldBeNull();
+        (await ReadNextLeaderAsync(changes)).ShouldBeNull();
 
-        await server.CliAsync("SET", Lock, "v1/gone/1/random/1e");
-        await server.CliAsync("HSET", Lock + ":leader", "id", "v1/gone/1/random/1e", "token", "5", "since", "1", "revision", "1", "value", "a");
-        (await NextAsync(changes))!.Value.ShouldBe("a");
-        await server.CliAsync("PEXPIRE", Lock, "100");
-        (await NextAsync(changes)).ShouldBeNull();
+        await server.CliAsync("SET", LockKey, "v1/gone/1/random/1e");
+        await server.CliAsync("HSET", LockKey + ":leader", "id", "v1/gone/1/random/1e", "token", "5", "since", "1", "revision", "1", "value", "a");
+        (await ReadNextLeaderAsync(changes))!.Value.ShouldBe("a");
+        await server.CliAsync("PEXPIRE", LockKey, "100");
+        (await ReadNextLeaderAsync(changes)).ShouldBeNull();
     }
 
     [Fact]
@@ -47,10 +47,10 @@ public sealed class ObservingTests
         await server.CliAsync("ACL", "SETUSER", "default", "resetchannels");
         await using var locks = Providers.Open(server);
         await using var changes = Observe(locks);
-        (await NextAsync(changes)).ShouldBeNull();
+        (await ReadNextLeaderAsync(changes)).ShouldBeNull();
 
         await using var leadership = await locks.Election("billing").CampaignAsync("a").WithTestTimeout();
-        (await NextAsync(changes))!.Value.ShouldBe("a");
+        (await ReadNextLeaderAsync(changes))!.Value.ShouldBe("a");
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class ObservingTests
         await using var others = Providers.Open(server);
         var before = await others.Election("billing").CampaignAsync("before").WithTestTimeout();
         await using var changes = Observe(locks);
-        (await NextAsync(changes))!.Value.ShouldBe("before");
+        (await ReadNextLeaderAsync(changes))!.Value.ShouldBe("before");
 
         await server.KillAsync();
         await Task.Delay(TimeSpan.FromSeconds(1));
@@ -71,7 +71,8 @@ public sealed class ObservingTests
         await using var next = await afterwards.Election("billing").CampaignAsync("after").WithTestTimeout();
 
         // The server has lost its data, so the observer might first report that there's no leader.
-        var change = await NextAsync(changes) ?? await NextAsync(changes);
+        var change = await ReadNextLeaderAsync(changes);
+        change ??= await ReadNextLeaderAsync(changes);
         change!.Value.ShouldBe("after");
         change.FencingToken.ShouldBeGreaterThan(before.FencingToken);
     }
@@ -84,7 +85,7 @@ public sealed class ObservingTests
         await server.KillAsync();
         await using var locks = Providers.Open(server, options => options.OperationDeadline = TimeSpan.FromMilliseconds(500));
         await using var changes = Observe(locks);
-        var first = NextAsync(changes);
+        var first = ReadNextLeaderAsync(changes);
         await Task.Delay(TimeSpan.FromSeconds(1));
         first.IsCompleted.ShouldBeFalse();
 
@@ -101,19 +102,19 @@ public sealed class ObservingTests
         await using var locks = Providers.Open(server);
         await using var first = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromSeconds(3) }).CampaignAsync("a").WithTestTimeout();
         await using var changes = Observe(locks);
-        (await NextAsync(changes))!.Value.ShouldBe("a");
+        (await ReadNextLeaderAsync(changes))!.Value.ShouldBe("a");
 
         await server.CliAsync("FLUSHALL");
-        (await NextAsync(changes)).ShouldBeNull();
+        (await ReadNextLeaderAsync(changes)).ShouldBeNull();
         await first.Lost.WaitForCancellationAsync();
         await using var second = await locks.Election("billing").CampaignAsync("b").WithTestTimeout();
 
-        (await NextAsync(changes))!.FencingToken.ShouldBeGreaterThan(first.FencingToken);
+        (await ReadNextLeaderAsync(changes))!.FencingToken.ShouldBeGreaterThan(first.FencingToken);
     }
 
     private static IAsyncEnumerator<LeadershipChange> Observe(RedisLockProvider locks) => locks.Election("billing").ObserveAsync().GetAsyncEnumerator();
 
-    private static async Task<LeaderInfo?> NextAsync(IAsyncEnumerator<LeadershipChange> changes)
+    private static async Task<LeaderInfo?> ReadNextLeaderAsync(IAsyncEnumerator<LeadershipChange> changes)
     {
         (await changes.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
         return changes.Current.Leader;

@@ -7,9 +7,10 @@ namespace RedisLocking.Tests.Elections;
 [Tier.Redis]
 public sealed class SharedObservingTests : DedicatedRedisTestBase
 {
-    private const string Lock = "locks:{billing}", Channel = "locks:wake:leader:" + Lock;
+    private const string LockKey = "locks:{billing}";
+    private const string Channel = "locks:wake:leader:" + LockKey;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1.01);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1.01);
 
     private readonly ManualTime _time = new();
     private readonly RecordedLog _log = new(LogLevel.Warning);
@@ -22,7 +23,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         _proxy = DisposeAfterTest(TcpProxy.Start(Server.Port));
         _locks = DisposeAfterTest(
             new RedisLockProvider(new RedisLockOptions { ConnectionString = _proxy.Endpoint, OperationDeadline = TestTimeouts.ServerCall }, _time, _log));
-        await LeadSilentlyAsync("a");
+        await SetLeaderSilentlyAsync("a");
         await _locks.Election("billing").GetLeaderAsync().WithTestTimeout();
     }
 
@@ -38,7 +39,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     {
         var first = await ObserveAsync("a");
         var calls = _proxy.ScriptCalls;
-        var subscriptions = await CallsAsync("subscribe");
+        var subscriptions = await CountCallsAsync("subscribe");
         _proxy.HoldReplies();
         var others = Enumerable.Range(0, 999).Select(_ => ObserveAsync("a")).ToList();
         _proxy.PassReplies();
@@ -46,17 +47,17 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
 
         for (var round = 0; round < 6; round++)
         {
-            await LeadSilentlyAsync($"{round}");
+            await SetLeaderSilentlyAsync($"{round}");
             if (round % 2 == 0)
                 await NotifyAsync();
             else
-                _time.Advance(Interval);
-            (await Task.WhenAll(all.Select(NextAsync))).ShouldAllBe(value => value == $"{round}");
+                _time.Advance(PollInterval);
+            (await Task.WhenAll(all.Select(ReadNextValueAsync))).ShouldAllBe(value => value == $"{round}");
         }
 
         // Expect one or two reads for the new observers, one for each round, and one more if the client reports its second connection late.
         (_proxy.ScriptCalls - calls).ShouldBeInRange(7, 9);
-        (await CallsAsync("subscribe")).ShouldBe(subscriptions);
+        (await CountCallsAsync("subscribe")).ShouldBe(subscriptions);
     }
 
     [Fact]
@@ -65,14 +66,14 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     {
         await using var early = await ObserveAsync("a");
         await HoldReadReplyAsync();
-        await LeadSilentlyAsync("b");
+        await SetLeaderSilentlyAsync("b");
 
         var late = ObserveAsync("b");
         _proxy.PassReplies();
 
         await using var joined = await late;
         joined.Current.Previous.ShouldBeNull();
-        (await NextAsync(early)).ShouldBe("b");
+        (await ReadNextValueAsync(early)).ShouldBe("b");
     }
 
     [Fact]
@@ -81,17 +82,17 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     {
         await using var waiting = await ObserveAsync("a");
         await using var slow = await ObserveAsync("a");
-        var next = NextAsync(waiting);
-        await Server.CliAsync("SET", Lock, "v1/other/1/random/1");
+        var next = ReadNextValueAsync(waiting);
+        await Server.CliAsync("SET", LockKey, "v1/other/1/random/1");
         await HoldReadReplyAsync();
-        await Server.CliAsync("DEL", Lock);
+        await Server.CliAsync("DEL", LockKey);
 
-        var late = ObserveAsync(null);
+        var late = ObserveAsync(expected: null);
         _proxy.PassReplies();
 
         await using var joined = await late;
         var first = await Should.ThrowAsync<LockUnavailableException>(next);
-        var second = await Should.ThrowAsync<LockUnavailableException>(NextAsync(slow));
+        var second = await Should.ThrowAsync<LockUnavailableException>(ReadNextValueAsync(slow));
         (first.IsOtherKind, second.IsOtherKind).ShouldBe((true, true));
         first.ShouldNotBeSameAs(second);
     }
@@ -103,15 +104,15 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         var leaving = await ObserveAsync("a");
         await HoldReadReplyAsync();
         await leaving.DisposeAsync().AsTask().WithTestTimeout();
-        await LeadSilentlyAsync("b");
+        await SetLeaderSilentlyAsync("b");
 
         var late = ObserveAsync("b");
         _proxy.PassReplies();
 
         await using var joined = await late;
-        await LeadSilentlyAsync("c");
+        await SetLeaderSilentlyAsync("c");
         await NotifyAsync();
-        (await NextAsync(joined)).ShouldBe("c");
+        (await ReadNextValueAsync(joined)).ShouldBe("c");
     }
 
     [Fact]
@@ -120,9 +121,9 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         for (var round = 0; round < 200; round++)
         {
             await using var observer = await ObserveAsync(round == 0 ? "a" : $"{round - 1}");
-            await LeadSilentlyAsync($"{round}");
+            await SetLeaderSilentlyAsync($"{round}");
             await NotifyAsync();
-            (await NextAsync(observer)).ShouldBe($"{round}");
+            (await ReadNextValueAsync(observer)).ShouldBe($"{round}");
         }
     }
 
@@ -133,15 +134,15 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         await using var fast = await ObserveAsync("a");
         foreach (var value in (string[])["b", "c", "d"])
         {
-            await LeadSilentlyAsync(value);
+            await SetLeaderSilentlyAsync(value);
             await NotifyAsync();
-            (await NextAsync(fast)).ShouldBe(value);
+            (await ReadNextValueAsync(fast)).ShouldBe(value);
         }
 
         // A read starts only after all observers have received the result of the previous read.
         await using var later = await ObserveAsync("d");
 
-        (await NextAsync(slow)).ShouldBe("d");
+        (await ReadNextValueAsync(slow)).ShouldBe("d");
         slow.Current.Previous!.Value.ShouldBe("a");
     }
 
@@ -150,13 +151,13 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     public async Task A_slow_observer_gets_no_state_from_before_an_outage_until_Redis_confirms_it()
     {
         await using var slow = await ObserveAsync("a");
-        await LeadSilentlyAsync("b");
+        await SetLeaderSilentlyAsync("b");
         await using var fast = await ObserveAsync("b");
         await Server.CliAsync("ACL", "SETUSER", "default", "-evalsha");
         await NotifyAsync();
         await Eventually.BecomesTrueAsync(() => _log.Count("is currently unknown") == 1, "the failed read was logged");
 
-        var next = NextAsync(slow);
+        var next = ReadNextValueAsync(slow);
         next.IsCompleted.ShouldBeFalse();
         await Server.CliAsync("ACL", "SETUSER", "default", "+evalsha");
         await NotifyAsync();
@@ -170,16 +171,16 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     {
         await using var waiting = await ObserveAsync("a");
         await using var slow = await ObserveAsync("a");
-        await LeadSilentlyAsync("b");
+        await SetLeaderSilentlyAsync("b");
         await NotifyAsync();
-        (await NextAsync(waiting)).ShouldBe("b");
+        (await ReadNextValueAsync(waiting)).ShouldBe("b");
         await HoldReadReplyAsync();
-        Task[] ending = [NextAsync(waiting), ObserveAsync("b")];
+        Task[] pendingReads = [ReadNextValueAsync(waiting), ObserveAsync("b")];
 
         _locks.Dispose();
 
-        foreach (var ended in ending.Append(NextAsync(slow)))
-            (await Should.ThrowAsync<LockUnavailableException>(ended)).Message.ShouldContain("The provider was closed");
+        foreach (var read in pendingReads.Append(ReadNextValueAsync(slow)))
+            (await Should.ThrowAsync<LockUnavailableException>(read)).Message.ShouldContain("The provider was closed");
         _proxy.PassReplies();
     }
 
@@ -187,25 +188,25 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     public async Task Canceling_the_first_observer_does_not_affect_the_others_or_retain_its_async_flow()
     {
         using var stop = new CancellationTokenSource();
-        var (flowState, ended) = await Task.Run(async () =>
+        var (flowState, wasCanceled) = await Task.Run(async () =>
         {
             var local = new AsyncLocal<object> { Value = new() };
             var first = _locks.Election("billing").ObserveAsync(stop.Token).GetAsyncEnumerator();
-            await NextAsync(first);
-            return (new WeakReference(local.Value), IsCancelledAsync(first));
+            await ReadNextValueAsync(first);
+            return (new WeakReference(local.Value), IsCanceledAsync(first));
         });
         await using var second = await ObserveAsync("a");
 
         await stop.CancelAsync();
 
-        (await ended).ShouldBeTrue();
-        await LeadSilentlyAsync("b");
+        (await wasCanceled).ShouldBeTrue();
+        await SetLeaderSilentlyAsync("b");
         await NotifyAsync();
-        (await NextAsync(second)).ShouldBe("b");
-        await CollectedAsync(flowState);
+        (await ReadNextValueAsync(second)).ShouldBe("b");
+        await UntilCollectedAsync(flowState);
 
-        static async Task<bool> IsCancelledAsync(IAsyncEnumerator<LeadershipChange> observer) =>
-            await Record.ExceptionAsync(() => NextAsync(observer)) is OperationCanceledException;
+        static async Task<bool> IsCanceledAsync(IAsyncEnumerator<LeadershipChange> observer) =>
+            await Record.ExceptionAsync(() => ReadNextValueAsync(observer)) is OperationCanceledException;
     }
 
     [Fact]
@@ -223,12 +224,12 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         });
 
         // The reader, its timer, and its subscription would each keep the name alive.
-        await CollectedAsync(name);
+        await UntilCollectedAsync(name);
         await Eventually.BecomesTrueAsync(
             async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 0, "the subscription was removed");
     }
 
-    private static Task CollectedAsync(WeakReference reference) => Eventually.BecomesTrueAsync(
+    private static Task UntilCollectedAsync(WeakReference reference) => Eventually.BecomesTrueAsync(
         () =>
         {
             GC.Collect();
@@ -236,7 +237,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         },
         "the object was collected");
 
-    private static async Task<string?> NextAsync(IAsyncEnumerator<LeadershipChange> observer)
+    private static async Task<string?> ReadNextValueAsync(IAsyncEnumerator<LeadershipChange> observer)
     {
         (await observer.MoveNextAsync().WithTestTimeout()).ShouldBeTrue();
         return observer.Current.Leader?.Value;
@@ -246,15 +247,15 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     private async Task<IAsyncEnumerator<LeadershipChange>> ObserveAsync(string? expected)
     {
         var observer = _locks.Election("billing").ObserveAsync().GetAsyncEnumerator();
-        (await NextAsync(observer)).ShouldBe(expected);
+        (await ReadNextValueAsync(observer)).ShouldBe(expected);
         return observer;
     }
 
-    private async Task LeadSilentlyAsync(string value)
+    private async Task SetLeaderSilentlyAsync(string value)
     {
         const string Id = "v1/other/1/random/1e";
-        await Server.CliAsync("SET", Lock, Id);
-        await Server.CliAsync("HSET", Lock + ":leader", "id", Id, "token", "5", "since", "1", "revision", "1", "value", value);
+        await Server.CliAsync("SET", LockKey, Id);
+        await Server.CliAsync("HSET", LockKey + ":leader", "id", Id, "token", "5", "since", "1", "revision", "1", "value", value);
     }
 
     private Task<RedisReply> NotifyAsync() => Server.CliAsync("PUBLISH", Channel, "v1");
@@ -263,13 +264,17 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     private async Task HoldReadReplyAsync()
     {
         // Replies arrive in order, so after this call none of the counted reads is still in flight.
-        var reads = await CallsAsync("evalsha") + 1;
+        var reads = await CountCallsAsync("evalsha") + 1;
         await _locks.Election("other").GetLeaderAsync().WithTestTimeout();
         _proxy.HoldReplies();
-        _time.Advance(Interval);
-        await Eventually.BecomesTrueAsync(async () => await CallsAsync("evalsha") > reads, "Redis has executed the read");
+        _time.Advance(PollInterval);
+        await Eventually.BecomesTrueAsync(async () => await CountCallsAsync("evalsha") > reads, "Redis has executed the read");
     }
 
-    private async Task<int> CallsAsync(string command) =>
-        int.Parse((await Server.CliAsync("INFO", "commandstats")).Text!.Split($"cmdstat_{command}:calls=")[1].Split(',')[0], provider: null);
+    private async Task<int> CountCallsAsync(string command)
+    {
+        var statistics = (await Server.CliAsync("INFO", "commandstats")).Text!;
+        var calls = statistics.Split($"cmdstat_{command}:calls=")[1].Split(',')[0];
+        return int.Parse(calls, provider: null);
+    }
 }

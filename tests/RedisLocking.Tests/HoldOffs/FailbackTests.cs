@@ -11,7 +11,11 @@ public sealed class FailbackTests : IAsyncLifetime
     private RedisServer _a = null!;
     private RedisServer _b = null!;
 
-    public async ValueTask InitializeAsync() => (_a, _b) = (await RedisServer.StartAsync(QuickSync), await RedisServer.StartAsync(QuickSync));
+    public async ValueTask InitializeAsync()
+    {
+        _a = await RedisServer.StartAsync(QuickSync);
+        _b = await RedisServer.StartAsync(QuickSync);
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -27,14 +31,14 @@ public sealed class FailbackTests : IAsyncLifetime
         await using var locks = Open(_a);
         await locks.InitializeAsync().WithTestTimeout();
         await TakeOverAsync(_b, from: _a);
-        await using var forgotten = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var unreplicatedLease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         if (isOtherServerUsed)
             await ShouldBeHeldOffAsync(_b);
 
         await TakeOverAsync(_a, from: _b);
 
         await ShouldBeHeldOffAsync(_a);
-        (await _a.CliAsync("EXISTS", "locks:token:member")).Number.ShouldBe(0, "earlier releases look only at this key");
+        (await _a.CliAsync("EXISTS", "locks:token:member")).Number.ShouldBe(0, "earlier releases check only this key");
         await ExpireHoldOffAsync(_a);
         await AcquireAndReleaseAsync(_a);
         await AcquireAndReleaseAsync(_a);
@@ -59,15 +63,15 @@ public sealed class FailbackTests : IAsyncLifetime
         await TakeOverAsync(_a, from: _b);
         await using var locks = Open(_a);
         await locks.InitializeAsync().WithTestTimeout();
-        var promoted = await ReplicationAsync(_a, "master_replid");
+        var promoted = await GetReplicationFieldAsync(_a, "master_replid");
 
         await _a.CliAsync("CONFIG", "SET", "repl-backlog-ttl", "1");
-        await Eventually.BecomesTrueAsync(async () => await ReplicationAsync(_a, "master_replid") != promoted, "the backlog is freed");
+        await Eventually.BecomesTrueAsync(async () => await GetReplicationFieldAsync(_a, "master_replid") != promoted, "the backlog is freed");
         await AcquireAndReleaseAsync(_a);
 
-        var freed = await ReplicationAsync(_a, "master_replid");
+        var freed = await GetReplicationFieldAsync(_a, "master_replid");
         await FollowAsync(_b, _a);
-        (await ReplicationAsync(_a, "master_replid")).ShouldNotBe(freed);
+        (await GetReplicationFieldAsync(_a, "master_replid")).ShouldNotBe(freed);
         await AcquireAndReleaseAsync(_a);
     }
 
@@ -97,16 +101,19 @@ public sealed class FailbackTests : IAsyncLifetime
         await replica.CliAsync(["REPLICAOF", .. primary.Endpoint.Split(':')]);
         await Eventually.BecomesTrueAsync(
             async () =>
-                await ReplicationAsync(replica, "master_link_status") == "up"
-                    && await ReplicationAsync(replica, "master_repl_offset") == await ReplicationAsync(primary, "master_repl_offset"),
+                await GetReplicationFieldAsync(replica, "master_link_status") == "up"
+                && await GetReplicationFieldAsync(replica, "master_repl_offset") == await GetReplicationFieldAsync(primary, "master_repl_offset"),
             "the replica has the data");
     }
 
-    private static async Task<string> ReplicationAsync(RedisServer server, string field) =>
+    private static async Task<string> GetReplicationFieldAsync(RedisServer server, string field) =>
         RedisInfo.Fields(await server.CliAsync("INFO", "replication"))[field];
 
-    private static async Task ExpireHoldOffAsync(RedisServer server) =>
-        await server.CliAsync("SET", "locks:token:held-off", (await server.CliAsync("GET", "locks:token:held-off")).Text!.Split('/')[0] + "/0");
+    private static async Task ExpireHoldOffAsync(RedisServer server)
+    {
+        var marker = (await server.CliAsync("GET", "locks:token:held-off")).Text!;
+        await server.CliAsync("SET", "locks:token:held-off", marker.Split('/')[0] + "/0");
+    }
 
     private static async Task ShouldBeHeldOffAsync(RedisServer server) =>
         (await Should.ThrowAsync<LockUnavailableException>(() => AcquireAndReleaseAsync(server))).Message.ShouldContain("grants nothing for another");

@@ -9,7 +9,7 @@ namespace RedisLocking.Tests.HoldOffs;
 [Tier.Redis]
 public sealed class RestartHoldOffTests
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(5);
 
     [Fact]
     [Tier.System]
@@ -18,11 +18,14 @@ public sealed class RestartHoldOffTests
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server, TimeSpan.FromSeconds(2));
 
-        foreach (var distributedLock in EveryKind(locks))
-            (await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithTestTimeout())).Message.ShouldContain("grants nothing for another");
+        foreach (var distributedLock in CreateEveryKind(locks))
+        {
+            var failure = await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithTestTimeout());
+            failure.Message.ShouldContain("grants nothing for another");
+        }
 
         await UntilGrantingAsync(locks);
-        foreach (var distributedLock in EveryKind(locks))
+        foreach (var distributedLock in CreateEveryKind(locks))
             await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
         (await server.KeysAsync()).ShouldBe(["locks:token", "locks:token:member", "locks:token:promotion"]);
     }
@@ -34,7 +37,7 @@ public sealed class RestartHoldOffTests
         await using var locks = await OpenInitializedAsync(server);
         await locks.InitializeAsync().WithTestTimeout();
 
-        foreach (var distributedLock in EveryKind(locks))
+        foreach (var distributedLock in CreateEveryKind(locks))
             await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
     }
 
@@ -133,13 +136,13 @@ public sealed class RestartHoldOffTests
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true, ExtraArguments = ["--appendfsync", "always"] });
         await using var locks = await OpenInitializedAsync(server);
         await using var others = Open(server);
-        foreach (var (held, requested) in
-            (IEnumerable<(IDistributedLock, IDistributedLock)>)[(locks.Mutex("a"), others.Mutex("a")), (locks.WriteLock("b"), others.ReadLock("b"))])
+        (IDistributedLock Held, IDistributedLock Requested)[] conflicts = [(locks.Mutex("a"), others.Mutex("a")), (locks.WriteLock("b"), others.ReadLock("b"))];
+        foreach (var (held, requested) in conflicts)
         {
             var key = $"locks:{{{held.Name}}}";
             var holder = await held.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-            var waiting = requested.AcquireAsync(Long).AsTask();
-            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("ZCARD", $"{key}:queue")).Number == 1, "it waits");
+            var waiting = requested.AcquireAsync(LongDuration).AsTask();
+            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("ZCARD", $"{key}:queue")).Number == 1, "the waiter is queued");
             await server.RestartAsync();
 
             (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -162,7 +165,7 @@ public sealed class RestartHoldOffTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = await OpenInitializedAsync(server);
-        await using var free = Providers.Open(server);
+        await using var withoutHoldOff = Providers.Open(server);
         var tooLong = new LeaseOptions { Ttl = TimeSpan.FromHours(1) };
 
         Func<IDistributedLock>[] factories =
@@ -177,12 +180,12 @@ public sealed class RestartHoldOffTests
         await using var lease = await locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         (await Should.ThrowAsync<ArgumentException>(() => lease.DetachAsync(TimeSpan.FromHours(1)).WithTestTimeout())).Message.ShouldContain("RestartHoldOff");
         lease.ThrowIfLost();
-        var handle = await (await free.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(TimeSpan.FromHours(1)).WithTestTimeout();
+        var handle = await (await withoutHoldOff.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(TimeSpan.FromHours(1)).WithTestTimeout();
         Should.Throw<ArgumentException>(() => locks.Attach(handle)).Message.ShouldContain("RestartHoldOff");
-        (await free.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await withoutHoldOff.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
-    private static IDistributedLock[] EveryKind(RedisLockProvider locks) =>
+    private static IDistributedLock[] CreateEveryKind(RedisLockProvider locks) =>
         [locks.Mutex("a"), locks.ReadLock("b"), locks.WriteLock("c"), locks.Semaphore("d", 2), locks.AllOf("e", "f")];
 
     private static async Task ShouldBeHeldOffAsync(RedisLockProvider locks, string name = "order:42") =>
@@ -202,7 +205,7 @@ public sealed class RestartHoldOffTests
                 return false;
             }
         },
-        "the server grants");
+        "the server grants locks");
 
     [Theory]
     [InlineData(ConnectionFailureType.InternalFailure, true)]
@@ -216,9 +219,13 @@ public sealed class RestartHoldOffTests
         var failing = UnreliableClient.Around(client, async call =>
         {
             var reply = await call;
-            return Interlocked.Decrement(ref failuresLeft) < 0 ? reply : throw new RedisConnectionException(failure, "Failed");
+            var shouldFail = Interlocked.Decrement(ref failuresLeft) >= 0;
+            if (shouldFail)
+                throw new RedisConnectionException(failure, "Failed");
+            return reply;
         });
-        await using var locks = new RedisLockProvider(failing, new RedisLockOptions { RestartHoldOff = Long, OperationDeadline = TestTimeouts.ServerCall });
+        await using var locks = new RedisLockProvider(
+            failing, new RedisLockOptions { RestartHoldOff = LongDuration, OperationDeadline = TestTimeouts.ServerCall });
         await locks.InitializeAsync().WithTestTimeout();
 
         failuresLeft = 1;
@@ -231,9 +238,9 @@ public sealed class RestartHoldOffTests
     /// <summary>Simulates the end of the hold-off by moving its stored expiration time into the past.</summary>
     private static async Task ExpireHoldOffAsync(RedisServer server)
     {
-        var mark = (await server.CliAsync("GET", "locks:token:held-off")).Text!.Split('/');
-        long.Parse(mark[1], CultureInfo.InvariantCulture).ShouldBeGreaterThan(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        await server.CliAsync("SET", "locks:token:held-off", mark[0] + "/0");
+        var marker = (await server.CliAsync("GET", "locks:token:held-off")).Text!.Split('/');
+        long.Parse(marker[1], CultureInfo.InvariantCulture).ShouldBeGreaterThan(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        await server.CliAsync("SET", "locks:token:held-off", marker[0] + "/0");
     }
 
     private static async Task<RedisLockProvider> OpenInitializedAsync(RedisServer server)
@@ -245,5 +252,8 @@ public sealed class RestartHoldOffTests
 
     /// <summary>Opens a provider whose default hold-off is too long to expire during a test.</summary>
     private static RedisLockProvider Open(RedisServer server, TimeSpan? holdOff = null) => Providers.Open(server, options =>
-        (options.RestartHoldOff, options.Ttl) = (holdOff ?? TimeSpan.FromMinutes(10), holdOff ?? TimeSpan.FromSeconds(20)));
+    {
+        options.RestartHoldOff = holdOff ?? TimeSpan.FromMinutes(10);
+        options.Ttl = holdOff ?? TimeSpan.FromSeconds(20);
+    });
 }

@@ -72,7 +72,7 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         var failure = await Should.ThrowAsync<StoreFailure>(
             () => runner.Identity.RunAsync(client, "locks:token", [60_000, 1, "v1/a/1/b/1"], SendAsync, clock.Now + (3 * ReplyTimeout)));
 
-        (await Server.CliAsync("EXISTS", "locks:{order:42}")).Number.ShouldBe(1, "the script took the server for a member");
+        (await Server.CliAsync("EXISTS", "locks:{order:42}")).Number.ShouldBe(1, "the script treated the server as a member");
         failure.Message.ShouldContain("restarted or promoted during the call");
         failure.MayHaveRun.ShouldBeTrue();
 
@@ -105,7 +105,7 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         });
 
         await cut.WithTestTimeout();
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", "locks:{order:42}")).Number == 0, "the grant was swept");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", "locks:{order:42}")).Number == 0, "the lock was swept");
     }
 
     [Theory]
@@ -149,5 +149,10 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
 
     private static RedisLockProvider Open(string connectionString) =>
-        Providers.Open(connectionString, options => (options.RestartHoldOff, options.Ttl, options.OperationDeadline) = (HoldOffDuration, HoldOffDuration, ReplyTimeout));
+        Providers.Open(connectionString, options =>
+        {
+            options.RestartHoldOff = HoldOffDuration;
+            options.Ttl = HoldOffDuration;
+            options.OperationDeadline = ReplyTimeout;
+        });
 }

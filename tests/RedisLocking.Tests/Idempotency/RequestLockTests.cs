@@ -24,7 +24,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
 
         // The first call detects that the server has no hash slots, and the second loads the script.
         await _locks.Answers.FindAsync("none");
-        await (await TryAsync([], "first")).Lease!.DisposeAsync();
+        await (await TryAcquireAsync([], "first")).Lease!.DisposeAsync();
     }
 
     public async ValueTask DisposeAsync()
@@ -42,10 +42,11 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
         var random = new Random(seed);
         for (var step = 0; step < 100; step++)
         {
-            RecordToBegin[] records = [AnyRecord("shared"), AnyRecord("own")];
-            await using var holder = random.Next(4) == 0 ? await _others.Mutex($"key{step}").AcquireAsync(TimeSpan.Zero) : null;
+            RecordToBegin[] records = [CreateRandomRecord("shared"), CreateRandomRecord("own")];
+            var isContended = random.Next(4) == 0;
+            await using var holder = isContended ? await _others.Mutex($"key{step}").AcquireAsync(TimeSpan.Zero) : null;
 
-            var attempt = await TryAsync(records, $"key{step}");
+            var attempt = await TryAcquireAsync(records, $"key{step}");
 
             await using var lease = attempt.Lease;
             (lease is null).ShouldBe(holder is not null);
@@ -64,13 +65,13 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
             }
         }
 
-        RecordToBegin AnyRecord(string kind) => new($"{kind}{random.Next(15)}", new[] { (byte)random.Next(2) }, Day);
+        RecordToBegin CreateRandomRecord(string kind) => new($"{kind}{random.Next(15)}", new[] { (byte)random.Next(2) }, Day);
     }
 
     [Fact]
     public async Task Lock_and_records_have_separate_lifetimes()
     {
-        await using var lease = (await TryAsync(Records)).Lease.ShouldNotBeNull();
+        await using var lease = (await TryAcquireAsync(Records)).Lease.ShouldNotBeNull();
 
         (await _others.Mutex("key").TryAcquireAsync()).ShouldBeNull();
         (await redis.Server.CliAsync("TTL", $"{_prefix}:{{key}}")).Number.ShouldBeInRange(1, 30);
@@ -81,8 +82,8 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
     public async Task Records_read_before_a_wait_are_discarded()
     {
         var holder = await _others.Mutex("key").AcquireAsync(TimeSpan.Zero);
-        var waiting = TryAsync(Records, wait: TestTimeouts.LongOperation);
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("EXISTS", $"{_prefix}:{{key}}:queue")).Number == 1, "it waits");
+        var waiting = TryAcquireAsync(Records, wait: TestTimeouts.LongOperation);
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("EXISTS", $"{_prefix}:{{key}}:queue")).Number == 1, "the waiter is queued");
 
         await holder.DisposeAsync();
 
@@ -108,7 +109,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
     {
         await redis.Server.CliAsync("SET", $"{_prefix}:{key}", "other data");
 
-        await Should.ThrowAsync<LockUnavailableException>(() => TryAsync(Records));
+        await Should.ThrowAsync<LockUnavailableException>(() => TryAcquireAsync(Records));
 
         (await redis.Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", $"{_prefix}:{key}"]);
     }
@@ -119,7 +120,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
     {
         var cut = _network.CutAfterNextRequestContaining(":answer");
 
-        var attempt = await TryAsync(Records);
+        var attempt = await TryAcquireAsync(Records);
 
         await cut.WithTestTimeout();
         await using var lease = attempt.Lease.ShouldNotBeNull();
@@ -132,7 +133,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
     public async Task Delayed_call_does_not_take_over_the_records_of_the_next_request()
     {
         var late = _network.DetainNextRequestContaining(":answer");
-        await Should.ThrowAsync<LockUnavailableException>(() => TryAsync(Records));
+        await Should.ThrowAsync<LockUnavailableException>(() => TryAcquireAsync(Records));
         await using var next = await _others.Mutex("key").AcquireAsync(TimeSpan.Zero);
         await _others.Answers.BeginAsync("key", next.FencingToken, Content, Day);
 
@@ -145,8 +146,12 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
         record is null ? "none" : $"{record.Token} {Convert.ToHexString(record.Request.Span)} {Convert.ToHexString(record.Answer?.ToArray() ?? [])}";
 
     private RedisLockProvider Open(string server) =>
-        Providers.Open(server, options => (options.KeyPrefix, options.OperationDeadline) = (_prefix, TestTimeouts.ServerCall));
+        Providers.Open(server, options =>
+        {
+            options.KeyPrefix = _prefix;
+            options.OperationDeadline = TestTimeouts.ServerCall;
+        });
 
-    private Task<KeyAttempt> TryAsync(RecordToBegin[] records, string key = "key", TimeSpan wait = default) =>
+    private Task<KeyAttempt> TryAcquireAsync(RecordToBegin[] records, string key = "key", TimeSpan wait = default) =>
         ((ILockingResponseStore)_locks.Answers).TryAcquireAsync(_locks.Mutex(key), records, wait, CancellationToken.None).WithTestTimeout();
 }

@@ -29,11 +29,11 @@ public sealed class ResponseStoreDisconnectTests : DedicatedRedisTestBase
         await cut.WithTestTimeout();
 
         cut = _network.CutAfterNextRequestContaining(Key);
-        await KeepAsync(5, Response);
+        await StoreResponseAsync(5, Response);
         await cut.WithTestTimeout();
 
         cut = _network.CutAfterNextRequestContaining(Key);
-        (await FindAsync()).ShouldBe(Response);
+        (await FindResponseAsync()).ShouldBe(Response);
         await cut.WithTestTimeout();
     }
 
@@ -43,12 +43,12 @@ public sealed class ResponseStoreDisconnectTests : DedicatedRedisTestBase
     public async Task Delayed_duplicate_call_does_not_overwrite_a_newer_response(long laterToken)
     {
         var first = _network.DetainNextRequestContaining(Key);
-        await KeepAsync(5, Response);
-        await KeepAsync(laterToken, LaterResponse);
+        await StoreResponseAsync(5, Response);
+        await StoreResponseAsync(laterToken, LaterResponse);
 
         await first.DeliverAsync().WithTestTimeout();
 
-        (await FindAsync()).ShouldBe(LaterResponse);
+        (await FindResponseAsync()).ShouldBe(LaterResponse);
     }
 
     [Fact]
@@ -63,8 +63,8 @@ public sealed class ResponseStoreDisconnectTests : DedicatedRedisTestBase
         (await Server.CliAsync("TTL", Key)).Number.ShouldBeInRange(1, 3600);
     }
 
-    private async Task KeepAsync(long token, byte[] response) =>
+    private async Task StoreResponseAsync(long token, byte[] response) =>
         (await _locks.Answers.KeepAsync(new("a", new(token), Request, response, Day)).WithTestTimeout()).ShouldBeTrue();
 
-    private async Task<byte[]?> FindAsync() => (await _locks.Answers.FindAsync("a").WithTestTimeout())?.Answer?.ToArray();
+    private async Task<byte[]?> FindResponseAsync() => (await _locks.Answers.FindAsync("a").WithTestTimeout())?.Answer?.ToArray();
 }

@@ -8,7 +8,8 @@ namespace RedisLocking.Tests.Jobs;
 [Tier.Redis]
 public sealed class JobFaultTests : DedicatedRedisTestBase
 {
-    private const string Lock = "locks:{report}", Record = "locks:{report}:job";
+    private const string LockKey = "locks:{report}";
+    private const string RecordKey = "locks:{report}:job";
 
     private static readonly DateTimeOffset Monday = new(2024, 1, 1, 2, 0, 0, TimeSpan.Zero);
 
@@ -21,7 +22,11 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     {
         await base.InitializeAsync();
         _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
-        _locks = Providers.Open(_network.Endpoint, options => (options.OperationDeadline, options.Ttl) = (TimeSpan.FromSeconds(8), TimeSpan.FromMinutes(5)));
+        _locks = Providers.Open(_network.Endpoint, options =>
+        {
+            options.OperationDeadline = TimeSpan.FromSeconds(8);
+            options.Ttl = TimeSpan.FromMinutes(5);
+        });
     }
 
     public override async ValueTask DisposeAsync()
@@ -33,11 +38,11 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     [Fact]
     public async Task Redis_rejects_the_completion_of_a_holder_that_has_not_detected_its_loss()
     {
-        var call = _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("DEL", Lock));
+        var call = _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("DEL", LockKey));
 
         (await Should.ThrowAsync<LockLostException>(call))
             .Message.ShouldBe("The lease of job 'report' was lost before its run for 2024-01-01 02:00:00Z was recorded as complete.");
-        (await StatusAsync()).LastCompleted.ShouldBeNull();
+        (await GetStatusAsync()).LastCompleted.ShouldBeNull();
     }
 
     [Fact]
@@ -46,16 +51,16 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     {
         var lease = await AcquireAsync();
 
-        var cut = _network.CutAfterNextRequestContaining(Record);
+        var cut = _network.CutAfterNextRequestContaining(RecordKey);
         (await Records.BeginAsync(lease, Monday, 1, scheduler: null, default).WithTestTimeout()).ShouldBe(JobStart.Started(1));
         await cut.WithTestTimeout();
-        cut = _network.CutAfterNextRequestContaining(Record);
+        cut = _network.CutAfterNextRequestContaining(RecordKey);
         (await Records.CompleteAsync(lease, Monday, default).WithTestTimeout()).ShouldBeTrue();
         await cut.WithTestTimeout();
 
-        await Server.CliAsync("DEL", Lock);
+        await Server.CliAsync("DEL", LockKey);
         (await Records.CompleteAsync(lease, Monday, default).WithTestTimeout()).ShouldBeTrue();
-        (await StatusAsync()).Attempts.ShouldBe(1);
+        (await GetStatusAsync()).Attempts.ShouldBe(1);
     }
 
     [Fact]
@@ -75,7 +80,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
         (await Records.CompleteAsync(late, Monday, default)).ShouldBeFalse();
         await Records.CancelAsync(late, 2, default);
 
-        (await StatusAsync()).Attempts.ShouldBe(2);
+        (await GetStatusAsync()).Attempts.ShouldBe(2);
         (await Records.CompleteAsync(second, Monday, default)).ShouldBeTrue();
         (await Records.CompleteAsync(late, Monday, default)).ShouldBeFalse();
     }
@@ -90,15 +95,15 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
         await Records.CancelAsync(lease, 2, default);
         await Records.CancelAsync(lease, 2, default);
 
-        (await StatusAsync()).Attempts.ShouldBe(1);
+        (await GetStatusAsync()).Attempts.ShouldBe(1);
     }
 
     [Fact]
     public async Task Completion_succeeds_when_a_failover_lost_the_start_record()
     {
-        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("DEL", Record)).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
+        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("DEL", RecordKey)).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
-        var status = await StatusAsync();
+        var status = await GetStatusAsync();
         (status.LastStarted, status.LastCompleted).ShouldBe((Monday, Monday));
     }
 
@@ -128,19 +133,23 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     {
         var job = _locks.Job("report");
         await job.RunOnceAsync(Monday, (_, _) => Task.CompletedTask).WithTestTimeout();
-        var afterOne = await StoredAsync();
+        var afterOne = await MeasureStoredDataAsync();
 
         for (var hour = 1; hour < 200; hour++)
             await job.RunOnceAsync(Monday.AddHours(hour), (_, _) => Task.CompletedTask).WithTestTimeout();
 
-        (await StoredAsync()).ShouldBe(afterOne);
-        TimeSpan.FromSeconds((await Server.CliAsync("TTL", Record)).Number).ShouldBe(TimeSpan.FromDays(400), tolerance: TimeSpan.FromHours(1));
+        (await MeasureStoredDataAsync()).ShouldBe(afterOne);
+        TimeSpan.FromSeconds((await Server.CliAsync("TTL", RecordKey)).Number).ShouldBe(TimeSpan.FromDays(400), tolerance: TimeSpan.FromHours(1));
 
-        async Task<(long Keys, int Characters)> StoredAsync() =>
-            ((await Server.CliAsync("KEYS", Lock + "*")).Items.Count, (await Server.CliAsync("HGETALL", Record)).Texts.Sum(text => text!.Length));
+        async Task<(long Keys, int Characters)> MeasureStoredDataAsync()
+        {
+            var keys = await Server.CliAsync("KEYS", LockKey + "*");
+            var fields = await Server.CliAsync("HGETALL", RecordKey);
+            return (keys.Items.Count, fields.Texts.Sum(text => text!.Length));
+        }
     }
 
     private async Task<JobLease> AcquireAsync() => JobLease.From(await _locks.Mutex("report").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
 
-    private Task<JobStatus> StatusAsync() => Records.ReadAsync("report", default).WithTestTimeout();
+    private Task<JobStatus> GetStatusAsync() => Records.ReadAsync("report", default).WithTestTimeout();
 }

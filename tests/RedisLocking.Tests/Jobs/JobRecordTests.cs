@@ -9,9 +9,10 @@ namespace RedisLocking.Tests.Jobs;
 [Tier.Redis]
 public sealed class JobRecordTests : DedicatedRedisTestBase
 {
-    private const string Record = "locks:{report}:job";
+    private const string RecordKey = "locks:{report}:job";
 
-    private static readonly DateTimeOffset Monday = DateTimeOffset.FromUnixTimeSeconds(1704074400), Tuesday = Monday.AddDays(1);
+    private static readonly DateTimeOffset Monday = DateTimeOffset.FromUnixTimeSeconds(1704074400);
+    private static readonly DateTimeOffset Tuesday = Monday.AddDays(1);
     private static readonly JobScheduler Shop = new("Shop");
 
     private readonly RecordedLog _log = new(LogLevel.Warning);
@@ -36,7 +37,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     [Fact]
     public async Task Version_1_record_is_read_completely_and_keeps_its_fields_in_version_2()
     {
-        await Server.CliAsync("HMSET", Record, "since", "1704000000123");
+        await Server.CliAsync("HMSET", RecordKey, "since", "1704000000123");
         await CompleteAsVersion1Async("1704074400");
 
         var status = await Job.GetStatusAsync().WithTestTimeout();
@@ -45,7 +46,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
         (await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.AlreadyCompleted);
         (await Job.RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
-        (await Server.CliAsync("HMGET", Record, "version", "started", "attempts", "completed", "since")).Texts.ShouldBe(
+        (await Server.CliAsync("HMGET", RecordKey, "version", "started", "attempts", "completed", "since")).Texts.ShouldBe(
             ["2", "1704160800", "1", "1704160800", "1704000000123"]);
     }
 
@@ -64,12 +65,12 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
     [Fact]
     public async Task Record_of_a_later_version_keeps_its_version_number_and_can_have_extra_lines()
     {
-        await Server.CliAsync("HMSET", Record, "version", "3", "scheduler", "Shop\n\n\nmore");
+        await Server.CliAsync("HMSET", RecordKey, "version", "3", "scheduler", "Shop\n\n\nmore");
 
         await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout();
 
         (await Job.GetStatusAsync().WithTestTimeout()).Scheduler.ShouldBe(Shop);
-        (await Server.CliAsync("HMGET", Record, "version")).Texts.ShouldBe(["3"]);
+        (await Server.CliAsync("HMGET", RecordKey, "version")).Texts.ShouldBe(["3"]);
     }
 
     [Fact]
@@ -98,6 +99,6 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
 
     // Sends the command that complete.lua sends in version 0.3.0.
     private async Task CompleteAsVersion1Async(string occurrence) => await Server.CliAsync(
-        "HMSET", Record, "started", occurrence, "attempts", "2", "holder", "old/1", "token", "7", "completed", occurrence, "winner", "7", "success",
+        "HMSET", RecordKey, "started", occurrence, "attempts", "2", "holder", "old/1", "token", "7", "completed", occurrence, "winner", "7", "success",
         "1704074401500");
 }

@@ -43,9 +43,9 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
 
         for (var renewal = 0; renewal < 5; renewal++)
         {
-            var until = lease.Entry.ExpiresAt;
+            var previousExpiration = lease.Entry.ExpiresAt;
             await AdvanceAsync((Ttl / 3) + TimeSpan.FromSeconds(1));
-            await Eventually.BecomesTrueAsync(() => lease.Entry.ExpiresAt > until, "the lease was renewed");
+            await Eventually.BecomesTrueAsync(() => lease.Entry.ExpiresAt > previousExpiration, "the lease was renewed");
             await Eventually.BecomesTrueAsync(() => !lease.Entry.IsRenewing, "the next renewal is scheduled");
         }
 
@@ -60,14 +60,14 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     public async Task Every_holder_is_notified_of_a_loss_in_time_while_the_logger_and_the_metrics_listener_block(bool inSession, int count)
     {
         var session = inSession ? await _locks.OpenSessionAsync().WithTestTimeout() : null;
-        var lost = await HoldAsync(count, name => session?.Mutex(name) ?? _locks.Mutex(name));
+        var lostTokens = await HoldAsync(count, name => session?.Mutex(name) ?? _locks.Mutex(name));
         _network.HoldRequests();
         _application.Block();
 
         // A large session signals the loss earlier, because canceling its cancellation tokens takes time.
         await AdvanceAsync(Ttl - LeaseClock.Margin(Ttl) - TimeSpan.FromMilliseconds(inSession ? 100 : 0));
 
-        lost.Count(token => token.IsCancellationRequested).ShouldBe(count);
+        lostTokens.Count(token => token.IsCancellationRequested).ShouldBe(count);
         _application.Unblock();
         await Eventually.BecomesTrueAsync(
             () => _application.Measured.Sum("redislocking.leases.held", "redislocking.lock.kind=mutex") == 0, "all losses were counted");
@@ -76,7 +76,7 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     [Fact]
     public async Task Caller_that_is_blocked_in_the_metrics_listener_does_not_delay_the_timer()
     {
-        var lost = await HoldAsync(1, _ => _locks.Mutex("job"));
+        var lostTokens = await HoldAsync(1, _ => _locks.Mutex("job"));
         _network.HoldRequests();
         _application.Block();
         _ = Task.Run(() => _locks.Mutex("job").TryAcquireAsync(Ttl).AsTask());
@@ -84,23 +84,23 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
 
         await AdvanceAsync(Ttl);
 
-        lost[0].IsCancellationRequested.ShouldBeTrue();
+        lostTokens[0].IsCancellationRequested.ShouldBeTrue();
     }
 
     [Fact]
     public async Task Blocking_Lost_callbacks_do_not_delay_the_callbacks_of_other_leases()
     {
         var unblock = new TaskCompletionSource();
-        var lost = await HoldAsync(200, name => _locks.Mutex(name));
-        var notified = lost.Where((_, index) => index % 10 != 0).Select(token => token.WaitForCancellationAsync()).ToArray();
-        foreach (var token in lost.Where((_, index) => index % 10 == 0))
+        var lostTokens = await HoldAsync(200, name => _locks.Mutex(name));
+        var notified = lostTokens.Where((_, index) => index % 10 != 0).Select(token => token.WaitForCancellationAsync()).ToArray();
+        foreach (var token in lostTokens.Where((_, index) => index % 10 == 0))
             token.Register(unblock.Task.Wait);
         _network.HoldRequests();
         try
         {
             await AdvanceAsync(Ttl);
 
-            lost.ShouldAllBe(token => token.IsCancellationRequested);
+            lostTokens.ShouldAllBe(token => token.IsCancellationRequested);
             await Task.WhenAll(notified);
         }
         finally
@@ -125,20 +125,27 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     public async Task Session_holders_are_notified_before_the_session_locks_are_released()
     {
         var session = await _locks.OpenSessionAsync().WithTestTimeout();
-        var lost = await HoldAsync(100, name => session.Mutex(name));
+        var lostTokens = await HoldAsync(100, name => session.Mutex(name));
         var calls = _network.ScriptCalls;
         _application.Block();
 
         var closing = session.CloseAsync().AsTask();
 
-        await Task.WhenAll(lost.Select(token => token.WaitForCancellationAsync()));
+        await Task.WhenAll(lostTokens.Select(token => token.WaitForCancellationAsync()));
         _network.ScriptCalls.ShouldBe(calls);
         _application.Unblock();
         (await closing.WithTestTimeout()).ShouldBeTrue();
     }
 
-    private static Task<CancellationToken[]> HoldAsync(int count, Func<LockName, IDistributedLock> createLock) =>
-        Task.WhenAll(Enumerable.Range(0, count).Select(async index => (await createLock($"device:{index}").AcquireAsync(TimeSpan.Zero)).Lost)).WithTestTimeout();
+    private static Task<CancellationToken[]> HoldAsync(int count, Func<LockName, IDistributedLock> createLock)
+    {
+        var acquisitions = Enumerable.Range(0, count).Select(async index =>
+        {
+            var lease = await createLock($"device:{index}").AcquireAsync(TimeSpan.Zero);
+            return lease.Lost;
+        });
+        return Task.WhenAll(acquisitions).WithTestTimeout();
+    }
 
     // Timers fire on the thread that advances the clock, which would hang if they called application code.
     private Task AdvanceAsync(TimeSpan by) => Task.Run(() => _time.Advance(by)).WithTestTimeout();

@@ -16,7 +16,11 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
     public async Task Message_handling_completes_before_Redis_receives_the_release()
     {
         await using var network = TcpProxy.Start(redis.Server.Port);
-        await using var locks = Providers.Open(network.Endpoint, options => (options.KeyPrefix, options.OperationDeadline) = (_prefix, TestTimeouts.ServerCall));
+        await using var locks = Providers.Open(network.Endpoint, options =>
+        {
+            options.KeyPrefix = _prefix;
+            options.OperationDeadline = TestTimeouts.ServerCall;
+        });
 
         await RunAsync(locks, WhenLost.Signal, () => Task.Run(network.HoldRequests)).WithTestTimeout();
 
@@ -35,7 +39,8 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
     private static Task<bool> RunAsync(ILockProvider locks, WhenLost whenLost, Func<Task> work)
     {
         var policies = new LockPolicies { Default = new LockPolicy { ReleaseInBackground = true, WhenLost = whenLost } };
-        return MessageTypeLocks.Find(typeof(Pay), locks, policies, logger: null)!.Begin(new Pay(42), scope: null, CancellationToken.None).HandleAsync(
+        var messageLocks = MessageTypeLocks.Find(typeof(PayOrder), locks, policies, logger: null)!;
+        return messageLocks.Begin(new PayOrder(42), scope: null, CancellationToken.None).HandleAsync(
             async _ =>
             {
                 await work();
@@ -45,5 +50,5 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
     }
 
     [Locked("order:{Id}")]
-    private sealed record Pay(int Id);
+    private sealed record PayOrder(int Id);
 }

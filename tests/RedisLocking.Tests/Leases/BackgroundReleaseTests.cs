@@ -70,7 +70,8 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     [InlineData(false, null, false)]
     [InlineData(false, true, true)]
     [InlineData(true, false, false)]
-    public async Task ReleaseInBackground_is_off_by_default_and_the_lock_option_overrides_the_provider_option(bool providerOption, bool? lockOption, bool expected)
+    public async Task ReleaseInBackground_is_off_by_default_and_the_lock_option_overrides_the_provider_option(
+        bool providerOption, bool? lockOption, bool expected)
     {
         await using var locks = providerOption
             ? Open(inBackground: true)
@@ -210,14 +211,14 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         await _locks.Mutex(Name).RunAsync((_, _) => Server.CliAsync("DEL", Key));
 
         await Eventually.BecomesTrueAsync(() => _log.Count("was lost before its release") == 1, "the loss is logged");
-        Releases("not_ours").ShouldBe(1);
+        CountReleases("not_ours").ShouldBe(1);
     }
 
     [Fact]
     public async Task RunAsync_does_not_wait_for_the_release_reply_and_still_throws_for_a_known_loss()
     {
         await _locks.AllOf("a", "b").RunAsync((_, _) => Task.Run(_network.HoldRequests, CancellationToken.None)).WithTestTimeout();
-        Releases("released").ShouldBe(0);
+        CountReleases("released").ShouldBe(0);
         _network.PassRequests();
 
         await Should.ThrowAsync<LockLostException>(() => _locks.Mutex(Name).RunAsync(async (lease, _) =>
@@ -237,7 +238,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
 
         await Eventually.BecomesTrueAsync(() => _log.Count("could not be released") == 1, "the failure is logged");
         await Eventually.BecomesTrueAsync(async () => !(await Server.KeysAsync()).Contains(Key), "the lock is swept");
-        Releases("unavailable").ShouldBe(1);
+        CountReleases("unavailable").ShouldBe(1);
     }
 
     [Theory]
@@ -306,12 +307,26 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         "writer" => await _locks.WriteLock(name).TryAcquireAsync(),
         "semaphore" => await _locks.Semaphore(name, 1).TryAcquireAsync(),
         "leader" => await _locks.Election(name).TryCampaignAsync("here", TimeSpan.Zero),
-        "of a session" => await (_session ??= await _locks.OpenSessionAsync()).Mutex(name).TryAcquireAsync(),
+        "of a session" => await TryAcquireInSessionAsync(name),
         "all of" => await _locks.AllOf(name, "second").TryAcquireAsync(),
-        _ => await _locks.Mutex(name).TryAcquireDetachedAsync(TimeSpan.Zero) is { } handle ? await _locks.Attach(handle).HoldAsync() : null,
+        _ => await TryAcquireDetachedAsync(name),
     };
 
-    private double Releases(string result) => _measured.Sum("redislocking.releases", $"redislocking.lock.kind=mutex redislocking.result={result}");
+    private async Task<ILockLease?> TryAcquireInSessionAsync(string name)
+    {
+        _session ??= await _locks.OpenSessionAsync();
+        return await _session.Mutex(name).TryAcquireAsync();
+    }
+
+    private async Task<ILockLease?> TryAcquireDetachedAsync(string name)
+    {
+        var handle = await _locks.Mutex(name).TryAcquireDetachedAsync(TimeSpan.Zero);
+        if (handle is null)
+            return null;
+        return await _locks.Attach(handle).HoldAsync();
+    }
+
+    private double CountReleases(string result) => _measured.Sum("redislocking.releases", $"redislocking.lock.kind=mutex redislocking.result={result}");
 
     private RedisLockProvider Open(bool inBackground) => new(
         new RedisLockOptions { ConnectionString = _network.Endpoint, OperationDeadline = TestTimeouts.ServerCall, ReleaseInBackground = inBackground },

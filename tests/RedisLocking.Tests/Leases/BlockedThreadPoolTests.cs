@@ -9,7 +9,7 @@ namespace RedisLocking.Tests.Leases;
 public sealed class BlockedThreadPoolTests
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Length = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan BlockDuration = TimeSpan.FromSeconds(8);
 
     [Fact]
     public async Task Provider_with_a_library_managed_client_renews_leases_and_signals_losses_while_the_thread_pool_is_blocked()
@@ -35,22 +35,29 @@ public sealed class BlockedThreadPoolTests
         await BlockAsync(worker);
         await using var locks = Providers.Open(server);
 
-        Dictionary<string, long> granted = [];
+        Dictionary<string, long> acquiredAt = [];
         foreach (var name in new[] { "kept", "run", "one" })
         {
-            await using var next = await locks.Mutex(name).AcquireAsync(Length);
-            granted[name == "one" ? "both" : name] = TimeProvider.System.GetTimestamp();
+            await using var next = await locks.Mutex(name).AcquireAsync(BlockDuration);
+
+            // The worker holds "one" as part of a multi-lock, whose loss it reports as "both".
+            acquiredAt[name == "one" ? "both" : name] = TimeProvider.System.GetTimestamp();
         }
 
         Dictionary<string, long> lost = [];
-        while (lost.Count < 4 && (await worker.NextLineAsync()).Split(' ') is ["lost", var name, var at])
+        while (lost.Count < 4)
+        {
+            var line = await worker.NextLineAsync();
+            if (line.Split(' ') is not ["lost", var name, var at])
+                break;
             lost[name] = long.Parse(at, CultureInfo.InvariantCulture);
-        foreach (var (name, at) in granted)
+        }
+        foreach (var (name, at) in acquiredAt)
             lost[name].ShouldBeLessThan(at, name);
     }
 
     private static Task<WorkerProcess> StartAsync(RedisServer server, string client) =>
-        WorkerProcess.StartAsync(server, "starved", client, Milliseconds(Ttl), Milliseconds(Length));
+        WorkerProcess.StartAsync(server, "starved", client, FormatMilliseconds(Ttl), FormatMilliseconds(BlockDuration));
 
     private static async Task BlockAsync(WorkerProcess worker)
     {
@@ -59,9 +66,11 @@ public sealed class BlockedThreadPoolTests
     }
 
     // The spare client is the last of three connections, and has been idle for at least a second since its handshake.
-    private static bool HasSpareClient(string clients) =>
-        clients.Split('\n').Where(client => client.Contains(" name=RedisLocking ", StringComparison.Ordinal)).ToArray() is [_, _, var spare]
-        && !spare.Contains(" idle=0 ", StringComparison.Ordinal);
+    private static bool HasSpareClient(string clientList)
+    {
+        var clients = clientList.Split('\n').Where(client => client.Contains(" name=RedisLocking ", StringComparison.Ordinal)).ToArray();
+        return clients is [_, _, var spare] && !spare.Contains(" idle=0 ", StringComparison.Ordinal);
+    }
 
-    private static string Milliseconds(TimeSpan time) => time.TotalMilliseconds.ToString(CultureInfo.InvariantCulture);
+    private static string FormatMilliseconds(TimeSpan time) => time.TotalMilliseconds.ToString(CultureInfo.InvariantCulture);
 }

@@ -24,15 +24,16 @@ public sealed class CheckDuringRenewalTests : IDisposable
     private readonly MonotonicClock _clock;
     private readonly LockMetrics _metrics = new(factory: null);
     private readonly LeaseHost _host;
-    private readonly Store _store;
+    private readonly FakeStore _store;
     private readonly LockEntry _entry;
 
     public CheckDuringRenewalTests()
     {
         _clock = new MonotonicClock(_time);
         _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
-        _store = new Store(_clock, _host);
-        var sessionEntry = new LockEntry(new Store(_clock, _host), "v1/a/1/x/1", new LeaseTerms(2 * Ttl, MaxHold: null), LeaseClock.Deadline(_clock.Now, 2 * Ttl));
+        _store = new FakeStore(_clock, _host);
+        var sessionEntry = new LockEntry(
+            new FakeStore(_clock, _host), "v1/a/1/x/1", new LeaseTerms(2 * Ttl, MaxHold: null), LeaseClock.Deadline(_clock.Now, 2 * Ttl));
         _store.Session = sessionEntry;
         _entry = new LockEntry(_store, "v1/a/1/x/2", new LeaseTerms(Ttl, MaxHold: null), LeaseClock.Deadline(_clock.Now, Ttl));
         _entry.AssignTo(new RedisLease(_entry, new FencingToken(1), pass: 0));
@@ -96,7 +97,7 @@ public sealed class CheckDuringRenewalTests : IDisposable
     }
 
     /// <summary>A fake store whose replies are supplied by the test.</summary>
-    private sealed class Store(MonotonicClock clock, LeaseHost host) : ILockEntryOwner, ICallQueue
+    private sealed class FakeStore(MonotonicClock clock, LeaseHost host) : ILockEntryOwner, ICallQueue
     {
         private TimeSpan _sentAt;
 
@@ -119,9 +120,9 @@ public sealed class CheckDuringRenewalTests : IDisposable
         {
             get
             {
-                var act = WhileHandled;
+                var action = WhileHandled;
                 WhileHandled = null;
-                act?.Invoke();
+                action?.Invoke();
                 return "mutex";
             }
         }

@@ -9,7 +9,7 @@ namespace RedisLocking.Tests.Leases;
 [Tier.System]
 public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLifetime
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     private readonly string _prefix = Providers.NewPrefix();
     private ConnectionMultiplexer? _connection;
@@ -20,7 +20,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
 
     private string Key => $"{_prefix}:{{order:42}}";
 
-    private string Written => $"{_prefix}:written";
+    private string WrittenKey => $"{_prefix}:written";
 
     public async ValueTask InitializeAsync() => _connection = await TransactionClient.ConnectAsync(Server);
 
@@ -31,11 +31,11 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     {
         await using var locks = Open();
         await using var lease = await AcquireAsync(locks);
-        var transaction = await BeginAsync(lease);
+        var transaction = await CreateGuardedAsync(lease);
 
         (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
-        (await WrittenAsync()).ShouldBe(lease.FencingToken.ToString());
+        (await GetWrittenValueAsync()).ShouldBe(lease.FencingToken.ToString());
         (await Server.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId + "+");
         (await lease.ReleaseAsync()).ShouldBeTrue();
         (await Server.CliAsync("EXISTS", Key)).Number.ShouldBe(0);
@@ -61,13 +61,13 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         var transaction = Database.CreateTransaction();
 
         // Run without a synchronization context, as in a service. The test's context would move the continuation to another thread anyway.
-        var callers = await Task.Run(async () =>
+        var stackTrace = await Task.Run(async () =>
         {
             await lease.GuardAsync(transaction).ConfigureAwait(false);
             return Environment.StackTrace;
         }).WithTestTimeout();
 
-        callers.ShouldNotContain("StackExchange");
+        stackTrace.ShouldNotContain("StackExchange");
     }
 
     [Fact]
@@ -75,12 +75,12 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     {
         await using var locks = Open();
         await using var lease = await AcquireAsync(locks);
-        var transaction = await BeginAsync(lease);
+        var transaction = await CreateGuardedAsync(lease);
 
         await Server.CliAsync("DEL", Key);
 
         (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
-        (await WrittenAsync()).ShouldBeNull();
+        (await GetWrittenValueAsync()).ShouldBeNull();
     }
 
     [Fact]
@@ -89,15 +89,15 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         await using var locks = Open();
         await using var others = Open();
         await using var lease = await AcquireAsync(locks);
-        var transaction = await BeginAsync(lease);
+        var transaction = await CreateGuardedAsync(lease);
         await Server.CliAsync("DEL", Key);
         await using var next = await AcquireAsync(others);
 
         (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
 
-        (await WrittenAsync()).ShouldBeNull();
-        (await (await BeginAsync(next)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
-        (await WrittenAsync()).ShouldBe(next.FencingToken.ToString());
+        (await GetWrittenValueAsync()).ShouldBeNull();
+        (await (await CreateGuardedAsync(next)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
+        (await GetWrittenValueAsync()).ShouldBe(next.FencingToken.ToString());
     }
 
     [Fact]
@@ -105,12 +105,12 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     {
         await using var locks = Open();
         await using var lease = await AcquireAsync(locks);
-        await Server.CliAsync("SET", Key, "v1/somebody/1/else/1");
+        await Server.CliAsync("SET", Key, "v1/other/1/zzz/1");
 
-        (await BeginAsync(lease).ShouldThrowAsync<LockLostException>()).Name.ShouldBe(lease.Name);
+        (await CreateGuardedAsync(lease).ShouldThrowAsync<LockLostException>()).Name.ShouldBe(lease.Name);
 
         lease.Lost.IsCancellationRequested.ShouldBeTrue();
-        (await Server.CliAsync("GET", Key)).Text.ShouldBe("v1/somebody/1/else/1");
+        (await Server.CliAsync("GET", Key)).Text.ShouldBe("v1/other/1/zzz/1");
         await Server.CliAsync("DEL", Key);
     }
 
@@ -119,11 +119,11 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     {
         await using var locks = Open();
         var lease = await AcquireAsync(locks);
-        var begun = await BeginAsync(lease);
+        var transaction = await CreateGuardedAsync(lease);
         await lease.ReleaseAsync();
 
-        (await begun.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
-        await BeginAsync(lease).ShouldThrowAsync<LockLostException>();
+        (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
+        await CreateGuardedAsync(lease).ShouldThrowAsync<LockLostException>();
     }
 
     [Fact]
@@ -133,16 +133,16 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         await using var others = Open();
         await using var more = Open();
         await using var lease = await AcquireAsync(locks);
-        using var leave = new CancellationTokenSource();
-        var before = others.Mutex("order:42").AcquireAsync(Long, leave.Token).AsTask();
+        using var cancellation = new CancellationTokenSource();
+        var before = others.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
         await Server.UntilQueuedAsync(Key);
-        var transaction = await BeginAsync(lease);
-        var after = more.Mutex("order:42").AcquireAsync(Long, leave.Token).AsTask();
+        var transaction = await CreateGuardedAsync(lease);
+        var after = more.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
         await Server.UntilQueuedAsync(Key, entries: 2);
 
         (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
-        await leave.CancelAsync();
+        await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => before.WithTestTimeout());
         await Should.ThrowAsync<OperationCanceledException>(() => after.WithTestTimeout());
     }
@@ -154,13 +154,13 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         await using var others = Open();
         await using var lease = await AcquireAsync(locks);
         using var done = new CancellationTokenSource();
-        var coming = WaitRepeatedlyAsync(others, done.Token);
+        var waitLoop = WaitRepeatedlyAsync(others, done.Token);
 
         for (var round = 0; round < 200; round++)
-            (await (await BeginAsync(lease)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue($"round {round}");
+            (await (await CreateGuardedAsync(lease)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue($"round {round}");
 
         await done.CancelAsync();
-        (await coming.WithTestTimeout()).ShouldBeGreaterThan(0);
+        (await waitLoop.WithTestTimeout()).ShouldBeGreaterThan(0);
     }
 
     // The value in Redis identifies the process's lock entry, which can normally pass from lease to lease. A pinned entry must not be passed.
@@ -169,15 +169,15 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     {
         await using var locks = Open();
         var lease = await AcquireAsync(locks);
-        var next = locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        var late = await BeginAsync(lease);
+        var next = locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        var late = await CreateGuardedAsync(lease);
 
         await lease.ReleaseAsync();
         await using var held = await next.WithTestTimeout();
 
         held.LeaseId.ShouldNotStartWith(lease.LeaseId);
         (await late.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
-        (await (await BeginAsync(held)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
+        (await (await CreateGuardedAsync(held)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -185,12 +185,12 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     {
         await using var locks = Open();
         var first = await AcquireAsync(locks);
-        var next = locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var next = locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await first.ReleaseAsync();
         await using var passed = await next.WithTestTimeout();
         passed.LeaseId.ShouldStartWith(first.LeaseId);
 
-        (await (await BeginAsync(passed)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
+        (await (await CreateGuardedAsync(passed)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -198,9 +198,18 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     {
         await using var locks = Open(TimeSpan.FromSeconds(3));
         await using var lease = await AcquireAsync(locks);
-        var transaction = await BeginAsync(lease);
-        var left = await TtlAsync();
-        await Eventually.BecomesTrueAsync(async () => await TtlAsync() is var now && (now > left || (left = now) < 0), "the lease was renewed");
+        var transaction = await CreateGuardedAsync(lease);
+        var previousTtl = await GetTtlAsync();
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                var ttl = await GetTtlAsync();
+                if (ttl > previousTtl)
+                    return true;
+                previousTtl = ttl;
+                return ttl < 0;
+            },
+            "the lease was renewed");
 
         (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
     }
@@ -236,9 +245,9 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         await using var other = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var both = Substitute.For<ILockLease>();
         both.Parts.Returns([first, other]);
-        (await (await BeginAsync(both)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
+        (await (await CreateGuardedAsync(both)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
-        var transaction = await BeginAsync(both);
+        var transaction = await CreateGuardedAsync(both);
         await Server.CliAsync("DEL", $"{_prefix}:{{order:43}}");
 
         (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
@@ -282,26 +291,28 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
 
     private static Task<ILockLease> AcquireAsync(RedisLockProvider locks) => locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-    private async Task<ITransaction> BeginAsync(ILockLease lease)
+    private async Task<ITransaction> CreateGuardedAsync(ILockLease lease)
     {
         var transaction = Database.CreateTransaction();
         await lease.GuardAsync(transaction).WithTestTimeout();
-        _ = transaction.StringSetAsync(Written, lease.FencingToken.Value);
+        _ = transaction.StringSetAsync(WrittenKey, lease.FencingToken.Value);
         return transaction;
     }
 
-    private async Task<string?> WrittenAsync() => (await Server.CliAsync("GET", Written)).Text;
+    private async Task<string?> GetWrittenValueAsync() => (await Server.CliAsync("GET", WrittenKey)).Text;
 
-    private async Task<long> TtlAsync() => (await Server.CliAsync("PTTL", Key)).Number;
+    private async Task<long> GetTtlAsync() => (await Server.CliAsync("PTTL", Key)).Number;
 
     /// <summary>Repeatedly waits for the lock and times out, and returns the number of attempts.</summary>
     private static async Task<int> WaitRepeatedlyAsync(RedisLockProvider locks, CancellationToken done)
     {
-        for (var times = 0; ; times++)
+        var attempts = 0;
+        while (!done.IsCancellationRequested)
         {
-            if (done.IsCancellationRequested)
-                return times;
             (await locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromMilliseconds(2), CancellationToken.None)).ShouldBeNull();
+            attempts++;
         }
+
+        return attempts;
     }
 }

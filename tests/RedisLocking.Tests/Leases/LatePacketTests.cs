@@ -36,8 +36,8 @@ public sealed class LatePacketTests : LostReplyTestBase
         (await Server.CliAsync(["EVAL", .. call, "60000", entry.Id])).Text.ShouldEndWith("\u0001");
         (await entry.Owner.PinAsync(entry, TimeSpan.FromMinutes(1)).WithTestTimeout()).ShouldBeTrue();
 
-        var seen = await Others.Locks.Administration.FindAsync("job").WithTestTimeout();
-        (seen!.Holders.ShouldHaveSingleItem().ExpiresIn > Ttl / 2).ShouldBeTrue();
+        var info = await Others.Locks.Administration.FindAsync("job").WithTestTimeout();
+        (info!.Holders.ShouldHaveSingleItem().ExpiresIn > Ttl / 2).ShouldBeTrue();
     }
 
     [Theory]

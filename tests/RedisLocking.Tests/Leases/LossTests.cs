@@ -17,10 +17,14 @@ public sealed class LossTests
     public async Task Lost_fires_before_the_key_expires_when_the_server_is_paused_or_killed(string failure)
     {
         await using var server = await RedisServer.StartAsync();
-        await using var locks = Providers.Open(server, options => (options.Ttl, options.OperationDeadline) = (LongTtl, TimeSpan.FromSeconds(1)));
+        await using var locks = Providers.Open(server, options =>
+        {
+            options.Ttl = LongTtl;
+            options.OperationDeadline = TimeSpan.FromSeconds(1);
+        });
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.FromSeconds(30));
         var startedAt = TimeProvider.System.GetTimestamp();
-        var left = TimeSpan.FromMilliseconds((await server.CliAsync("PTTL", "locks:{order:42}")).Number);
+        var remainingTtl = TimeSpan.FromMilliseconds((await server.CliAsync("PTTL", "locks:{order:42}")).Number);
         var lost = new TaskCompletionSource<TimeSpan>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = lease.Lost.Register(() => lost.SetResult(TimeProvider.System.GetElapsedTime(startedAt)));
         if (failure == "stopped")
@@ -29,7 +33,7 @@ public sealed class LossTests
             await server.KillAsync();
         try
         {
-            (await lost.Task.WithTestTimeout()).ShouldBeLessThan(left);
+            (await lost.Task.WithTestTimeout()).ShouldBeLessThan(remainingTtl);
             Should.Throw<LockLostException>(lease.ThrowIfLost);
         }
         finally
@@ -44,7 +48,12 @@ public sealed class LossTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(
-            server, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(2)));
+            server,
+            options =>
+            {
+                options.Ttl = TimeSpan.FromSeconds(12);
+                options.OperationDeadline = TimeSpan.FromSeconds(2);
+            });
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
 
         // A renewal is due at 4 s, times out at 6 s, and is then retried every 400 ms.

@@ -12,7 +12,7 @@ namespace RedisLocking.Tests.Leases;
 public sealed class MinHoldTests : LostReplyTestBase
 {
     private const string Key = "locks:{job}";
-    private const string Released = "/released-";
+    private const string ReleasedMarker = "/released-";
 
     // Shorter than the TTL, so that the expiration time distinguishes the MinHold remainder from the lease.
     private static readonly LeaseOptions TenMinutes = new() { MinHold = TimeSpan.FromMinutes(10) };
@@ -26,13 +26,13 @@ public sealed class MinHoldTests : LostReplyTestBase
         var scripts = kind == "mutex" ? MutexScripts.All : PermitScripts.All;
         var id = lease.LeaseId;
         var hour = "3600000";
-        string[] onLock = ["3", Key, $"{Key}:queue", "locks:token"];
+        string[] keyArguments = ["3", Key, $"{Key}:queue", "locks:token"];
         string[][] calls =
         [
             [scripts.Renew.Text, "1", Key, hour, id],
-            [scripts.Extend.Text, .. onLock, id, hour, "1"],
-            [scripts.ReleaseWithMinHold.Text, .. onLock, id, "1000", "locks:wake:", LeaseIdText.Released(id), hour, "0"],
-            [scripts.Leave.Text, .. onLock, id, "1000", "locks:wake:"],
+            [scripts.Extend.Text, .. keyArguments, id, hour, "1"],
+            [scripts.ReleaseWithMinHold.Text, .. keyArguments, id, "1000", "locks:wake:", LeaseIdText.Released(id), hour, "0"],
+            [scripts.Leave.Text, .. keyArguments, id, "1000", "locks:wake:"],
             [scripts.Release.Text, "3", "locks:token", Key, $"{Key}:queue", "1000", "locks:wake:", id],
         ];
 
@@ -52,7 +52,7 @@ public sealed class MinHoldTests : LostReplyTestBase
     {
         var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detached = isDetached ? Peer.Locks.Attach(await lease.DetachAsync().WithTestTimeout()) : null;
-        var lost = Peer.Network.DetainNextRequestContaining(Released);
+        var lost = Peer.Network.DetainNextRequestContaining(ReleasedMarker);
 
         await Should.ThrowAsync<LockUnavailableException>(() => (detached?.ReleaseAsync() ?? lease.ReleaseAsync()).WithTestTimeout());
 
@@ -164,7 +164,7 @@ public sealed class MinHoldTests : LostReplyTestBase
     private async Task ShouldKeepRemainderAsync()
     {
         var remainder = (await Others.Locks.Administration.FindAsync("job").WithTestTimeout()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
-        remainder.LeaseId.ShouldContain(Released);
+        remainder.LeaseId.ShouldContain(ReleasedMarker);
         remainder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(8), TimeSpan.FromMinutes(10) + TimeSpan.FromMilliseconds(1));
         (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(480_000, 600_001);
     }

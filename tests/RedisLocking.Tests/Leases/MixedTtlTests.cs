@@ -30,10 +30,10 @@ public sealed class MixedTtlTests
 
         foreach (var (number, ttl) in ttls.Index())
         {
-            await Eventually.BecomesTrueAsync(async () => await LeftAsync() > TimeSpan.FromMinutes(10), $"lease {number} was renewed");
-            (await LeftAsync()).ShouldBeInRange(ttl - TimeSpan.FromMinutes(5), ttl);
+            await Eventually.BecomesTrueAsync(async () => await GetRemainingTtlAsync() > TimeSpan.FromMinutes(10), $"lease {number} was renewed");
+            (await GetRemainingTtlAsync()).ShouldBeInRange(ttl - TimeSpan.FromMinutes(5), ttl);
 
-            async Task<TimeSpan> LeftAsync() => TimeSpan.FromMilliseconds((await server.CliAsync("PTTL", $"locks:{{n{number}}}")).Number);
+            async Task<TimeSpan> GetRemainingTtlAsync() => TimeSpan.FromMilliseconds((await server.CliAsync("PTTL", $"locks:{{n{number}}}")).Number);
         }
 
         await Eventually.BecomesTrueAsync(

@@ -81,8 +81,11 @@ public sealed class ShutdownTests(RedisServerFixture redis)
         using var connection = await ConnectionMultiplexer.ConnectAsync(server.Endpoint);
         var locks = new RedisLockProvider(connection);
         await using (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero))
-            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "CHANNELS", "locks:*")).Items.Count == 2,
-                "the provider listens for grants and for forced releases");
+        {
+            await Eventually.BecomesTrueAsync(
+                async () => (await server.CliAsync("PUBSUB", "CHANNELS", "locks:*")).Items.Count == 2,
+                "the provider is subscribed to handoffs and forced releases");
+        }
 
         await locks.DisposeAsync();
 
@@ -115,5 +118,9 @@ public sealed class ShutdownTests(RedisServerFixture redis)
     }
 
     private RedisLockProvider Open(TimeSpan? deadline = null) =>
-        Providers.Open(redis.Server, options => (options.KeyPrefix, options.OperationDeadline) = (_prefix, deadline ?? TimeSpan.FromSeconds(10)));
+        Providers.Open(redis.Server, options =>
+        {
+            options.KeyPrefix = _prefix;
+            options.OperationDeadline = deadline ?? TimeSpan.FromSeconds(10);
+        });
 }

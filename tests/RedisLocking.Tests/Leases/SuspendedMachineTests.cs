@@ -7,7 +7,8 @@ namespace RedisLocking.Tests.Leases;
 [Tier.Redis]
 public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLifetime
 {
-    private static readonly TimeSpan Ttl = TimeSpan.FromHours(1), Moment = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Ttl = TimeSpan.FromHours(1);
+    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(250);
 
     private readonly ManualTime _time = new();
     private Peer _peer = null!;
@@ -22,7 +23,7 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
         await using var lease = await AcquireAsync();
         var lost = lease.Lost;
 
-        Sleep(Ttl);
+        SimulateSuspension(Ttl);
 
         lost.IsCancellationRequested.ShouldBeTrue();
     }
@@ -46,7 +47,7 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
         _peer.Network.HoldReplies();
         var waiting = _peer.Locks.Mutex("job").AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
 
-        Sleep(Ttl / 2);
+        SimulateSuspension(Ttl / 2);
         _peer.Network.PassReplies();
 
         await using var lease = await _time.AdvanceSlowlyUntilAsync(waiting).WithTestTimeout();
@@ -58,7 +59,7 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
     {
         await using var lease = await AcquireAsync();
 
-        Sleep(Ttl / 2);
+        SimulateSuspension(Ttl / 2);
 
         await Eventually.BecomesTrueAsync(
             () => _peer.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed") == 1, "the lease was renewed");
@@ -68,7 +69,7 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
     [Fact]
     public async Task Lease_is_not_lost_because_of_an_earlier_sleep_or_a_wall_clock_that_is_set_back()
     {
-        Sleep(Ttl * 2);
+        SimulateSuspension(Ttl * 2);
         await using var lease = await AcquireAsync();
 
         _time.StepWallClock(-Ttl * 2);
@@ -79,7 +80,7 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
 
     private Task<ILockLease> AcquireAsync() => _peer.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-    private void Sleep(TimeSpan time)
+    private void SimulateSuspension(TimeSpan time)
     {
         _time.StepWallClock(time);
         _time.Advance(Moment);
