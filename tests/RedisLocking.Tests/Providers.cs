@@ -5,8 +5,14 @@ namespace RedisLocking.Tests;
 /// <summary>Creates providers for tests. On a shared server, each test uses a separate key prefix.</summary>
 internal static class Providers
 {
-    public static RedisLockProvider Open(RedisServer server, Action<RedisLockOptions>? configure = null, TimeProvider? time = null) =>
-        Open(server.ConnectionString, options => { options.OperationDeadline = TestTimeouts.ServerCall; configure?.Invoke(options); }, time);
+    public static RedisLockProvider Open(RedisServer server, Action<RedisLockOptions>? configure = null, TimeProvider? time = null) => Open(
+        server.ConnectionString,
+        options =>
+        {
+            options.OperationDeadline = TestTimeouts.ServerCall;
+            configure?.Invoke(options);
+        },
+        time);
 
     public static RedisLockProvider Open(string connectionString, Action<RedisLockOptions>? configure = null, TimeProvider? time = null)
     {
@@ -29,7 +35,12 @@ internal static class Providers
     {
         string? id = null;
         await Eventually.BecomesTrueAsync(
-            async () => (id = await TryLockAsync(locks, $"warm-up:{Guid.NewGuid():N}").WithTestTimeout()) is not null, "the provider is connected");
+            async () =>
+            {
+                id = await TryLockAsync(locks, $"warm-up:{Guid.NewGuid():N}").WithTestTimeout();
+                return id is not null;
+            },
+            "the provider is connected");
         return id!;
     }
 
@@ -37,7 +48,7 @@ internal static class Providers
 
     public static Task<bool> IsGrantingAsync(this RedisLockProvider locks) => locks.CanLockAsync("probe");
 
-    /// <summary>Completes when the lease is lost, with the time since the call.</summary>
+    /// <summary>Waits until the lease is lost, and returns the elapsed time.</summary>
     public static async Task<TimeSpan> UntilLostAsync(this ILockLease lease, TimeSpan atMost)
     {
         var startedAt = TimeProvider.System.GetTimestamp();

@@ -12,8 +12,8 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
     private const int Processes = 4;
     private const int Rounds = 50;
 
-    private static readonly TimeSpan Length = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan RunDuration = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HoldTime = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(30);
 
     [Fact]
@@ -22,7 +22,7 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
         await using var server = await RedisServer.StartAsync();
         var processes = await Task.WhenAll(Enumerable.Range(0, Processes).Select(_ => WorkerProcess.StartAsync(server)));
         var workers = await Task.WhenAll(
-            processes.Select((process, index) => LoopingWorker.BeginAsync(process, "allof:a:b", seed: index * 100, tasks: 8, Length, Hold, Ttl)));
+            processes.Select((process, index) => LoopingWorker.BeginAsync(process, "allof:a:b", seed: index * 100, tasks: 8, RunDuration, HoldTime, Ttl)));
         try
         {
             // A worker finishes only when all its tasks have finished, which shows that there's no deadlock.
@@ -31,7 +31,7 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
             var all = histories.SelectMany(history => history).ToArray();
             histories.ShouldAllBe(history => history.Count >= 8);
             all.ShouldBeExclusive(_ => true);
-            output.WriteLine($"{all.Length} times both");
+            output.WriteLine($"{all.Length} acquisitions of both locks");
             await server.UntilNothingIsLeftAsync();
         }
         finally
@@ -50,11 +50,11 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
             for (var round = 0; round < Rounds; round++)
             {
                 var leases = await Task.WhenAll(
-                    Enumerable.Range(0, 2 * Processes).Select(caller => Task.Run(() => BothAsync(peers[caller / 2], caller)))).WithTestTimeout();
+                    Enumerable.Range(0, 2 * Processes).Select(caller => Task.Run(() => TryAcquireBothAsync(peers[caller / 2], caller)))).WithTestTimeout();
 
                 leases.ShouldContain(lease => lease != null);
-                foreach (var lease in leases)
-                    await (lease?.DisposeAsync() ?? ValueTask.CompletedTask);
+                foreach (var lease in leases.OfType<ILockLease>())
+                    await lease.DisposeAsync();
             }
         }
         finally
@@ -63,6 +63,9 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
         }
     }
 
-    private static Task<ILockLease?> BothAsync(Peer peer, int caller) =>
-        (caller % 2 == 0 ? peer.Locks.AllOf("a", "b") : peer.Locks.AllOf("b", "a")).TryAcquireAsync().AsTask();
+    private static Task<ILockLease?> TryAcquireBothAsync(Peer peer, int caller)
+    {
+        var both = caller % 2 == 0 ? peer.Locks.AllOf("a", "b") : peer.Locks.AllOf("b", "a");
+        return both.TryAcquireAsync().AsTask();
+    }
 }

@@ -8,20 +8,25 @@ namespace RedisLocking.Tests.MultiLocks;
 [Tier.System]
 public sealed class JointCallTests : DedicatedRedisTestBase
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
-    private Peer _others = null!, _peer = null!;
+    private Peer _others = null!;
+    private Peer _peer = null!;
 
     public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
         _others = DisposeAfterTest(await Peer.OpenAsync(Server));
         _peer = DisposeAfterTest(
-            await Peer.OpenAsync(Server, configure: options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromHours(1), TimeSpan.FromSeconds(8))));
+            await Peer.OpenAsync(Server, configure: options =>
+            {
+                options.Ttl = TimeSpan.FromHours(1);
+                options.OperationDeadline = TimeSpan.FromSeconds(8);
+            }));
     }
 
     [Fact]
-    public async Task Joint_call_acquires_nothing_when_the_last_of_three_locks_is_held()
+    public async Task Multi_lock_call_acquires_nothing_when_the_last_of_three_locks_is_held()
     {
         await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
@@ -31,11 +36,11 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Joint_call_recovers_each_lock_after_a_lost_reply()
+    public async Task Multi_lock_call_recovers_each_lock_after_a_lost_reply()
     {
         var cut = _peer.Network.CutAfterNextRequestContaining("{b}");
 
-        var lease = await Mixed(_peer).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await CreateMixedLock(_peer).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await cut.WithTestTimeout();
         lease.ThrowIfLost();
@@ -47,11 +52,11 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task All_locks_are_swept_when_the_lost_reply_to_a_joint_call_cannot_be_recovered()
+    public async Task All_locks_are_swept_when_the_lost_reply_to_a_multi_lock_call_cannot_be_recovered()
     {
         await _peer.Network.RefuseConnectionsAsync();
         var cut = _peer.Network.CutAfterNextRequestContaining("{b}");
-        await Should.ThrowAsync<LockUnavailableException>(() => Mixed(_peer).TryAcquireAsync().WithTestTimeout());
+        await Should.ThrowAsync<LockUnavailableException>(() => CreateMixedLock(_peer).TryAcquireAsync().WithTestTimeout());
         await cut.WithTestTimeout();
         (await Server.KeysAsync()).ShouldBe(["locks:token", "locks:{a}", "locks:{b}", "locks:{c}"]);
 
@@ -61,10 +66,10 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Joint_call_that_arrives_after_its_timeout_leaves_no_lock_held()
+    public async Task Multi_lock_call_that_arrives_after_its_timeout_leaves_no_lock_held()
     {
         var detained = _peer.Network.DetainNextRequestContaining("{b}");
-        await Should.ThrowAsync<LockUnavailableException>(() => Mixed(_peer).TryAcquireAsync().WithTestTimeout());
+        await Should.ThrowAsync<LockUnavailableException>(() => CreateMixedLock(_peer).TryAcquireAsync().WithTestTimeout());
         await detained.Caught.WithTestTimeout();
 
         await detained.DeliverAsync();
@@ -73,7 +78,7 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     }
 
     [Fact]
-    public async Task Caller_of_a_single_lock_succeeds_when_a_concurrent_joint_call_fails_on_another_lock()
+    public async Task Caller_of_a_single_lock_succeeds_when_a_concurrent_multi_lock_call_fails_on_another_lock()
     {
         await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         _peer.Network.HoldReplies();
@@ -93,8 +98,8 @@ public sealed class JointCallTests : DedicatedRedisTestBase
     {
         var writer = await _others.Locks.WriteLock("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var permit = await _others.Locks.Semaphore("c", 1).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        (await Mixed(_peer).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
-        var waiting = Mixed(_peer).AcquireAsync(Long).AsTask();
+        (await CreateMixedLock(_peer).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        var waiting = CreateMixedLock(_peer).AcquireAsync(LongWait).AsTask();
         await Server.UntilQueuedAsync("locks:{b}");
 
         await writer.DisposeAsync();
@@ -107,6 +112,6 @@ public sealed class JointCallTests : DedicatedRedisTestBase
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
-    private static IDistributedLock Mixed(Peer peer) =>
+    private static IDistributedLock CreateMixedLock(Peer peer) =>
         peer.Locks.AllOf(peer.Locks.Mutex("a"), peer.Locks.ReadLock("b"), peer.Locks.Semaphore("c", 1));
 }

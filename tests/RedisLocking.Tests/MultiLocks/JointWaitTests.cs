@@ -7,16 +7,18 @@ namespace RedisLocking.Tests.MultiLocks;
 [Tier.Redis]
 public sealed class JointWaitTests : DedicatedRedisTestBase
 {
-    private static readonly TimeSpan Wait = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// The clock read at which to interrupt. While a lock is passed, the clock is read before the waiter leaves its first queue, between the queues,
     /// and after it joins the second queue.
     /// </summary>
-    public static readonly TheoryData<int> Reads = [.. Enumerable.Range(1, 16)];
+    public static readonly TheoryData<int> ClockReads = [.. Enumerable.Range(1, 16)];
 
     private readonly InterruptedTime _time = new();
-    private RedisLockProvider _others = null!, _locks = null!, _inManualTime = null!;
+    private RedisLockProvider _others = null!;
+    private RedisLockProvider _locks = null!;
+    private RedisLockProvider _interruptedLocks = null!;
 
     public override async ValueTask InitializeAsync()
     {
@@ -24,7 +26,7 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         _others = DisposeAfterTest(Open());
         _locks = DisposeAfterTest(Open());
-        _inManualTime = DisposeAfterTest(Open(_time));
+        _interruptedLocks = DisposeAfterTest(Open(_time));
     }
 
     [Fact]
@@ -44,7 +46,7 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     {
         await using var leadership = await _locks.Election("b").CampaignAsync("leader").WithTestTimeout();
         var early = first == "a" ? await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout() : null;
-        var waiting = _locks.AllOf(first, last).AcquireAsync(Wait).AsTask();
+        var waiting = _locks.AllOf(first, last).AcquireAsync(WaitTimeout).AsTask();
 
         if (early is not null)
             (await early.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -54,14 +56,14 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     }
 
     [Theory]
-    [MemberData(nameof(Reads))]
+    [MemberData(nameof(ClockReads))]
     public async Task Wait_that_times_out_between_two_queues_returns_null(int read)
     {
         await using var last = await _others.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var first = await _inManualTime.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = _inManualTime.AllOf("b", "a").TryAcquireAsync(Wait).AsTask();
+        var first = await _interruptedLocks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var waiting = _interruptedLocks.AllOf("b", "a").TryAcquireAsync(WaitTimeout).AsTask();
 
-        _time.InterruptAtRead(read, () => _time.Advance(Wait));
+        _time.InterruptAtRead(read, () => _time.Advance(WaitTimeout));
         await first.DisposeAsync().AsTask().WithTestTimeout();
         await UntilInterruptedOrQueuedAsync("b");
 
@@ -70,13 +72,13 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     }
 
     [Theory]
-    [MemberData(nameof(Reads))]
+    [MemberData(nameof(ClockReads))]
     public async Task Wait_that_is_canceled_between_two_queues_throws(int read)
     {
         using var cancellation = new CancellationTokenSource();
         await using var last = await _others.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var first = await _inManualTime.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = _inManualTime.AllOf("b", "a").TryAcquireAsync(Wait, cancellation.Token).AsTask();
+        var first = await _interruptedLocks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var waiting = _interruptedLocks.AllOf("b", "a").TryAcquireAsync(WaitTimeout, cancellation.Token).AsTask();
 
         _time.InterruptAtRead(read, cancellation.Cancel);
         await first.DisposeAsync().AsTask().WithTestTimeout();
@@ -91,11 +93,15 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     [Tier.System]
     public async Task Wait_that_times_out_or_is_canceled_at_any_moment_leaves_every_queue()
     {
-        var ended = new[] { 0, 0, 0 };
+        var timeouts = 0;
+        var acquisitions = 0;
+        var cancellations = 0;
 
         await Task.WhenAll(Enumerable.Range(0, 16).Select(worker => Task.Run(() => WorkAsync(worker)))).WithTestTimeout();
 
-        ended.ShouldAllBe(count => count > 0);
+        timeouts.ShouldBePositive();
+        acquisitions.ShouldBePositive();
+        cancellations.ShouldBePositive();
         await Server.UntilNothingIsLeftAsync();
 
         async Task WorkAsync(int worker)
@@ -110,15 +116,19 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
                 try
                 {
                     var lease = await all.TryAcquireAsync(TimeSpan.FromMicroseconds(random.Next(1, 12_000)), cancellation.Token).WithTestTimeout();
-                    Interlocked.Increment(ref ended[lease is null ? 0 : 1]);
                     if (lease is null)
+                    {
+                        Interlocked.Increment(ref timeouts);
                         continue;
+                    }
+
+                    Interlocked.Increment(ref acquisitions);
                     await Task.Delay(random.Next(2));
                     await lease.DisposeAsync().AsTask().WithTestTimeout();
                 }
                 catch (OperationCanceledException)
                 {
-                    Interlocked.Increment(ref ended[2]);
+                    Interlocked.Increment(ref cancellations);
                 }
             }
         }
@@ -135,7 +145,7 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
         Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", $"locks:{{{name}}}")).Number == 0, "the lock is free");
 
     private RedisLockProvider Open(TimeProvider? time = null) =>
-        new(new RedisLockOptions { ConnectionString = Server.Endpoint, KeyPrefix = "locks", OperationDeadline = 2 * Wait }, time);
+        new(new RedisLockOptions { ConnectionString = Server.Endpoint, KeyPrefix = "locks", OperationDeadline = 2 * WaitTimeout }, time);
 
     /// <summary>
     /// A frozen clock that runs an action during one of its reads. The action runs on another thread, because it might have to wait for a gate that
@@ -143,11 +153,11 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
     /// </summary>
     private sealed class InterruptedTime : TimeProvider
     {
-        private static readonly TimeSpan LongEnough = TimeSpan.FromMilliseconds(50);
+        private static readonly TimeSpan MaxJoinTime = TimeSpan.FromMilliseconds(50);
 
         private readonly ManualTime _inner = new();
         private Action? _interrupt;
-        private int _reads;
+        private int _remainingReads;
 
         public override long TimestampFrequency => _inner.TimestampFrequency;
 
@@ -155,17 +165,18 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
 
         public void InterruptAtRead(int read, Action interrupt)
         {
-            _reads = read;
+            _remainingReads = read;
             _interrupt = interrupt;
         }
 
         public void InterruptNow()
         {
-            if (Interlocked.Exchange(ref _interrupt, null) is not { } interrupt)
+            var interrupt = Interlocked.Exchange(ref _interrupt, null);
+            if (interrupt is null)
                 return;
             var other = new Thread(interrupt.Invoke);
             other.Start();
-            other.Join(LongEnough);
+            other.Join(MaxJoinTime);
         }
 
         public void Advance(TimeSpan by) => _inner.Advance(by);
@@ -177,8 +188,13 @@ public sealed class JointWaitTests : DedicatedRedisTestBase
 
         public override long GetTimestamp()
         {
-            if (Volatile.Read(ref _interrupt) is not null && Interlocked.Decrement(ref _reads) == 0)
-                InterruptNow();
+            if (!WasInterrupted)
+            {
+                var remaining = Interlocked.Decrement(ref _remainingReads);
+                if (remaining == 0)
+                    InterruptNow();
+            }
+
             return _inner.GetTimestamp();
         }
     }

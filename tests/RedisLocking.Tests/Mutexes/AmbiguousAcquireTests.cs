@@ -14,7 +14,11 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         _proxy = DisposeAfterTest(TcpProxy.Start(Server.Port));
         _locks = DisposeAfterTest(
-            Providers.Open(_proxy.Endpoint, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromHours(1), TimeSpan.FromSeconds(8))));
+            Providers.Open(_proxy.Endpoint, options =>
+            {
+                options.Ttl = TimeSpan.FromHours(1);
+                options.OperationDeadline = TimeSpan.FromSeconds(8);
+            }));
         await using (await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero))
         {
         }
@@ -54,16 +58,16 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
     public async Task Acquire_that_is_canceled_in_flight_is_released()
     {
         _proxy.HoldReplies();
-        using var cancel = new CancellationTokenSource();
-        var acquire = _locks.Mutex("order:42").TryAcquireAsync(cancel.Token).AsTask();
+        using var cancellation = new CancellationTokenSource();
+        var acquire = _locks.Mutex("order:42").TryAcquireAsync(cancellation.Token).AsTask();
         await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()).Contains("locks:{order:42}"), "the script has run");
 
-        await cancel.CancelAsync();
+        await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => acquire.WaitAsync(TimeSpan.FromSeconds(20)));
         _proxy.PassReplies();
 
         await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock was released");
-        await Eventually.BecomesTrueAsync(() => _locks.SweepCount == 0, "nothing is swept any more");
+        await Eventually.BecomesTrueAsync(() => _locks.SweepCount == 0, "no sweep is pending");
     }
 
     [Fact]
@@ -73,15 +77,15 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
         await using var holder = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var requests = _proxy.ScriptCalls;
         _proxy.HoldReplies();
-        using var cancel = new CancellationTokenSource();
-        var acquire = _locks.Mutex("order:42").TryAcquireAsync(cancel.Token).AsTask();
+        using var cancellation = new CancellationTokenSource();
+        var acquire = _locks.Mutex("order:42").TryAcquireAsync(cancellation.Token).AsTask();
         await Eventually.BecomesTrueAsync(() => _proxy.ScriptCalls > requests, "the request was sent");
-        await cancel.CancelAsync();
+        await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => acquire.WaitAsync(TimeSpan.FromSeconds(20)));
 
         _proxy.PassReplies();
 
-        await Eventually.BecomesTrueAsync(() => _locks.SweepCount == 0, "nothing is swept any more");
+        await Eventually.BecomesTrueAsync(() => _locks.SweepCount == 0, "no sweep is pending");
         holder.ThrowIfLost();
     }
 

@@ -81,7 +81,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
     }
 
     [Theory]
-    [InlineData("SET", "somebody's own value")]
+    [InlineData("SET", "foreign value")]
     [InlineData("SET", "v2/host/1/zzz/1")]
     [InlineData("RPUSH", "x")]
     public async Task Key_in_an_unknown_format_throws_LockUnavailableException_and_is_not_overwritten(string command, string value)
@@ -104,15 +104,16 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
         await using var locks = Open();
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
 
-        var renewed = 0;
-        var last = long.MaxValue;
+        var renewals = 0;
+        var previousTtl = long.MaxValue;
         await Eventually.BecomesTrueAsync(
             async () =>
             {
-                var left = (await Server.CliAsync("PTTL", Key)).Number;
-                renewed += left > last ? 1 : 0;
-                last = left;
-                return renewed >= 6;
+                var ttl = (await Server.CliAsync("PTTL", Key)).Number;
+                if (ttl > previousTtl)
+                    renewals++;
+                previousTtl = ttl;
+                return renewals >= 6;
             },
             "the key was renewed six times");
 
@@ -122,5 +123,9 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
         (await Server.CliAsync("EXISTS", Key)).Number.ShouldBe(0);
     }
 
-    private RedisLockProvider Open() => Providers.Open(Server, options => (options.KeyPrefix, options.Ttl) = (_prefix, Ttl));
+    private RedisLockProvider Open() => Providers.Open(Server, options =>
+    {
+        options.KeyPrefix = _prefix;
+        options.Ttl = Ttl;
+    });
 }

@@ -15,7 +15,7 @@ public sealed class TokenTests
         await using var locks = Providers.Open(server);
         var mutex = locks.Mutex("order:42");
         var last = default(FencingToken);
-        for (var grant = 1; grant <= 10_000; grant++)
+        for (var acquisition = 1; acquisition <= 10_000; acquisition++)
         {
             await using (var lease = await mutex.AcquireAsync(TimeSpan.Zero))
             {
@@ -23,7 +23,7 @@ public sealed class TokenTests
                 last = lease.FencingToken;
             }
 
-            if (grant % 7 == 0)
+            if (acquisition % 7 == 0)
                 await cli.SendAsync("FLUSHALL");
         }
     }
@@ -35,14 +35,14 @@ public sealed class TokenTests
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);
         var mutex = locks.Mutex("order:42");
-        var before = await GrantAsync(mutex);
+        var before = await AcquireTokenAsync(mutex);
 
         await server.KillAsync();
         await server.RestartAsync();
         (await server.CliAsync("DBSIZE")).Number.ShouldBe(0);
-        var restarted = await GrantAsync(mutex);
+        var restarted = await AcquireTokenAsync(mutex);
         await server.CliAsync("DEL", "locks:token");
-        var deleted = await GrantAsync(mutex);
+        var deleted = await AcquireTokenAsync(mutex);
 
         restarted.ShouldBeGreaterThan(before);
         deleted.ShouldBeGreaterThan(restarted);
@@ -55,8 +55,8 @@ public sealed class TokenTests
         await using var locks = Providers.Open(server);
         await server.CliAsync("SET", "locks:token", "8000000000000000");
 
-        (await GrantAsync(locks.Mutex("a"))).Value.ShouldBe(8_000_000_000_000_001);
-        (await GrantAsync(locks.Mutex("b"))).Value.ShouldBe(8_000_000_000_000_002);
+        (await AcquireTokenAsync(locks.Mutex("a"))).Value.ShouldBe(8_000_000_000_000_001);
+        (await AcquireTokenAsync(locks.Mutex("b"))).Value.ShouldBe(8_000_000_000_000_002);
         (await server.CliAsync("GET", "locks:token")).Text.ShouldBe("8000000000000002");
     }
 
@@ -97,7 +97,7 @@ public sealed class TokenTests
         (await server.CliAsync("GET", "locks:token")).Text.ShouldBe(value);
     }
 
-    private static async Task<FencingToken> GrantAsync(IDistributedLock mutex)
+    private static async Task<FencingToken> AcquireTokenAsync(IDistributedLock mutex)
     {
         await using var lease = await mutex.AcquireAsync(TimeSpan.Zero);
         return lease.FencingToken;

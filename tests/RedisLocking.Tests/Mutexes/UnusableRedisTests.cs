@@ -20,7 +20,7 @@ public sealed class UnusableRedisTests
 
         await using var locks = Open(server.Endpoint);
 
-        (await FailsAsync(locks)).ShouldContain("no connection to Redis");
+        (await ShouldBeUnavailableAsync(locks)).ShouldContain("no connection to Redis");
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class UnusableRedisTests
 
         await server.KillAsync();
 
-        (await FailsAsync(locks)).ShouldContain("connection to Redis");
+        (await ShouldBeUnavailableAsync(locks)).ShouldContain("connection to Redis");
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class UnusableRedisTests
         server.Pause();
         try
         {
-            (await FailsAsync(locks)).ShouldContain("did not respond in time");
+            (await ShouldBeUnavailableAsync(locks)).ShouldContain("did not respond in time");
         }
         finally
         {
@@ -53,12 +53,12 @@ public sealed class UnusableRedisTests
         }
 
         // The call ran when the server resumed. No caller holds the resulting lock, so it's swept.
-        await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"] or [], "the late grant was swept");
+        await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"] or [], "the late acquisition was swept");
     }
 
     [Theory]
-    [InlineData("asks for it")]
-    [InlineData("stands in its queue")]
+    [InlineData("first attempt")]
+    [InlineData("queued")]
     public async Task Short_wait_throws_LockUnavailableException_when_Redis_is_paused(string waiterState)
     {
         await using var server = await RedisServer.StartAsync();
@@ -68,7 +68,7 @@ public sealed class UnusableRedisTests
         await using var holder = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         (await locks.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
 
-        var queued = waiterState == "stands in its queue";
+        var queued = waiterState == "queued";
         var waiting = queued ? locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromSeconds(2)).AsTask() : null;
         await Eventually.BecomesTrueAsync(
             async () => !queued || (await server.CliAsync("EXISTS", "locks:{order:42}:queue")).Number == 1, "the waiter is queued");
@@ -88,20 +88,23 @@ public sealed class UnusableRedisTests
     [Theory]
     [InlineData("")]
     [InlineData(",password=wrong-one")]
-    public async Task Acquire_fails_without_revealing_the_password_when_it_is_missing_or_wrong(string given)
+    public async Task Acquire_fails_without_revealing_the_password_when_it_is_missing_or_wrong(string passwordOption)
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "secret" });
 
         // If its first attempt times out, version 2 of the client keeps reporting that timeout. On a busy machine, the client can miss the rejection
         // and wait for the whole timeout, once for each of its initial attempts.
-        await using var locks = Open($"{server.Endpoint},connectTimeout=15000,connectRetry=1{given}");
+        await using var locks = Open($"{server.Endpoint},connectTimeout=15000,connectRetry=1{passwordOption}");
 
         // The client needs multiple attempts to detect the cause. After one attempt, it might report only that it couldn't connect.
         var message = "";
         await Eventually.BecomesTrueAsync(
-            async () => (message = await FailsAsync(locks)) is var text
-                && (text.Contains("set password=", StringComparison.Ordinal)
-                    || text.Contains("there is no connection to Redis (UnableToConnect on", StringComparison.Ordinal)),
+            async () =>
+            {
+                message = await ShouldBeUnavailableAsync(locks);
+                return message.Contains("set password=", StringComparison.Ordinal)
+                    || message.Contains("there is no connection to Redis (UnableToConnect on", StringComparison.Ordinal);
+            },
             "the message identifies the missing setting or reports the connection failure",
             TimeSpan.FromMinutes(1));
 
@@ -116,7 +119,7 @@ public sealed class UnusableRedisTests
         await using var replica = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--replicaof", "127.0.0.1", $"{primary.Port}"] });
         await using var locks = Open(replica.Endpoint);
 
-        await FailsAsync(locks);
+        await ShouldBeUnavailableAsync(locks);
     }
 
     [Fact]
@@ -126,7 +129,7 @@ public sealed class UnusableRedisTests
             new RedisServerOptions { ExtraArguments = ["--maxmemory", "1", "--maxmemory-policy", "noeviction"] });
         await using var locks = Open(server.Endpoint);
 
-        (await FailsAsync(locks)).ShouldContain("maxmemory");
+        (await ShouldBeUnavailableAsync(locks)).ShouldContain("maxmemory");
         (await server.KeysAsync()).ShouldBeEmpty();
     }
 
@@ -136,7 +139,7 @@ public sealed class UnusableRedisTests
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--min-replicas-to-write", "1"] });
         await using var locks = Open(server.Endpoint);
 
-        (await FailsAsync(locks)).ShouldContain("NOREPLICAS");
+        (await ShouldBeUnavailableAsync(locks)).ShouldContain("NOREPLICAS");
     }
 
     [Fact]
@@ -148,7 +151,7 @@ public sealed class UnusableRedisTests
         await server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
         await server.CliAsync("CONFIG", "RESETSTAT");
         var acquire = locks.Mutex("order:42").TryAcquireAsync().AsTask();
-        await Eventually.BecomesTrueAsync(async () => (await ScriptCallsAsync(server)) >= 3, "the call is retried");
+        await Eventually.BecomesTrueAsync(async () => (await CountScriptCallsAsync(server)) >= 3, "the call is retried");
 
         server.Pause();
         try
@@ -160,9 +163,13 @@ public sealed class UnusableRedisTests
             server.Resume();
         }
 
-        static async Task<int> ScriptCallsAsync(RedisServer server) =>
-            $"{await server.CliAsync("INFO", "commandstats")}".Split("cmdstat_evalsha:calls=") is [_, var rest]
-                ? int.Parse(rest.Split(',')[0], CultureInfo.InvariantCulture) : 0;
+        static async Task<int> CountScriptCallsAsync(RedisServer server)
+        {
+            var statistics = await server.CliAsync("INFO", "commandstats");
+            if ($"{statistics}".Split("cmdstat_evalsha:calls=") is not [_, var rest])
+                return 0;
+            return int.Parse(rest.Split(',')[0], CultureInfo.InvariantCulture);
+        }
     }
 
     [Fact]
@@ -215,7 +222,7 @@ public sealed class UnusableRedisTests
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server.Endpoint);
         await server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
-        await FailsAsync(locks);
+        await ShouldBeUnavailableAsync(locks);
         await server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "0");
 
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -239,7 +246,7 @@ public sealed class UnusableRedisTests
     private static RedisLockProvider Open(string connectionString, TimeSpan? deadline = null) =>
         Providers.Open(connectionString, options => options.OperationDeadline = deadline ?? Deadline);
 
-    private static async Task<string> FailsAsync(RedisLockProvider locks)
+    private static async Task<string> ShouldBeUnavailableAsync(RedisLockProvider locks)
     {
         // Try with and without a wait. Neither call may report an outage as a conflict.
         await Should.ThrowAsync<LockUnavailableException>(

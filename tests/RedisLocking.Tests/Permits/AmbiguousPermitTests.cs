@@ -12,9 +12,10 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{catalog}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
-    private Peer _others = null!, _peer = null!;
+    private Peer _others = null!;
+    private Peer _peer = null!;
 
     public static TheoryData<string> Kinds => ["read", "write", "permit"];
 
@@ -23,7 +24,11 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         _others = DisposeAfterTest(await Peer.OpenAsync(Server));
         _peer = DisposeAfterTest(
-            await Peer.OpenAsync(Server, configure: options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromHours(1), TimeSpan.FromSeconds(8))));
+            await Peer.OpenAsync(Server, configure: options =>
+            {
+                options.Ttl = TimeSpan.FromHours(1);
+                options.OperationDeadline = TimeSpan.FromSeconds(8);
+            }));
     }
 
     [Theory]
@@ -44,7 +49,7 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     {
         var cut = _peer.Network.CutAfterNextRequestContaining("{catalog}");
 
-        var lease = await CreateLock(_peer, kind).AcquireAsync(Long).WithTestTimeout();
+        var lease = await CreateLock(_peer, kind).AcquireAsync(LongWait).WithTestTimeout();
 
         await cut.WithTestTimeout();
         await ShouldHoldAndReleaseAsync(lease);
@@ -62,7 +67,7 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
         }
 
         var cut = _peer.Network.CutAfterNextRequestContaining("{catalog}");
-        var waiting = CreateLock(_peer, kind).AcquireAsync(Long).AsTask();
+        var waiting = CreateLock(_peer, kind).AcquireAsync(LongWait).AsTask();
         await cut.WithTestTimeout();
         await Server.UntilQueuedAsync(Key);
 
@@ -90,7 +95,7 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     [MemberData(nameof(Kinds))]
     public async Task Permit_acquire_that_is_canceled_in_flight_is_released(string kind)
     {
-        foreach (var wait in (TimeSpan[])[TimeSpan.Zero, Long])
+        foreach (var wait in (TimeSpan[])[TimeSpan.Zero, LongWait])
         {
             _peer.Network.HoldReplies();
             using var cancellation = new CancellationTokenSource();

@@ -9,12 +9,12 @@ public sealed class ExchangeLostReplyTests : LostReplyTestBase
 {
     private const string Key = "locks:{catalog}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     [Fact]
     public async Task Upgrade_recovers_from_a_lost_reply()
     {
-        var reader = await ReadAsync();
+        var reader = await AcquireReaderAsync();
         var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
 
         var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
@@ -26,10 +26,10 @@ public sealed class ExchangeLostReplyTests : LostReplyTestBase
     [Fact]
     public async Task Waiting_upgrade_succeeds_when_the_reply_to_joining_the_queue_is_lost()
     {
-        var reader = await ReadAsync();
+        var reader = await AcquireReaderAsync();
         var other = await Others.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
-        var upgrading = reader.UpgradeAsync(Long).AsTask();
+        var upgrading = reader.UpgradeAsync(LongWait).AsTask();
         await cut.WithTestTimeout();
         await Server.UntilQueuedAsync(Key);
 
@@ -41,7 +41,7 @@ public sealed class ExchangeLostReplyTests : LostReplyTestBase
     [Fact]
     public async Task Upgrade_whose_lost_reply_cannot_be_recovered_reverts_to_the_reader()
     {
-        var reader = await ReadAsync();
+        var reader = await AcquireReaderAsync();
         await Peer.Network.RefuseConnectionsAsync();
         var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
         await Should.ThrowAsync<LockUnavailableException>(() => reader.TryUpgradeAsync(TimeSpan.Zero).WithTestTimeout());
@@ -59,7 +59,7 @@ public sealed class ExchangeLostReplyTests : LostReplyTestBase
     [Fact]
     public async Task Lost_release_of_an_upgraded_writer_leaves_no_reader_behind()
     {
-        var writer = await (await ReadAsync()).UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
+        var writer = await (await AcquireReaderAsync()).UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
         var detained = Peer.Network.DetainNextRequestContaining("{catalog}");
 
         await Should.ThrowAsync<LockUnavailableException>(() => writer.ReleaseAsync().WithTestTimeout());
@@ -73,7 +73,7 @@ public sealed class ExchangeLostReplyTests : LostReplyTestBase
     [Fact]
     public async Task Downgrade_recovers_from_a_lost_reply()
     {
-        var writer = await WriteAsync();
+        var writer = await AcquireWriterAsync();
         var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
 
         var reader = await writer.DowngradeAsync().WithTestTimeout();
@@ -85,7 +85,7 @@ public sealed class ExchangeLostReplyTests : LostReplyTestBase
     [Fact]
     public async Task Downgrade_whose_lost_reply_cannot_be_recovered_loses_the_writer_and_is_swept()
     {
-        var writer = await WriteAsync();
+        var writer = await AcquireWriterAsync();
         await Peer.Network.RefuseConnectionsAsync();
         var cut = Peer.Network.CutAfterNextRequestContaining("{catalog}");
 
@@ -100,9 +100,9 @@ public sealed class ExchangeLostReplyTests : LostReplyTestBase
         await writer.DisposeAsync();
     }
 
-    private async Task<ILockLease> ReadAsync() => await Peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+    private async Task<ILockLease> AcquireReaderAsync() => await Peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-    private async Task<ILockLease> WriteAsync() => await Peer.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+    private async Task<ILockLease> AcquireWriterAsync() => await Peer.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
     private async Task ShouldBeSoleHolderAsync(ILockLease lease)
     {

@@ -11,7 +11,7 @@ public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetim
     private readonly string _prefix = Providers.NewPrefix();
     private ConnectionMultiplexer? _connection;
 
-    private string Written => $"{_prefix}:written";
+    private string WrittenKey => $"{_prefix}:written";
 
     public async ValueTask InitializeAsync() => _connection = await TransactionClient.ConnectAsync(redis.Server);
 
@@ -23,18 +23,18 @@ public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetim
         await using var locks = Open();
         await using var others = Open();
         var writer = await locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        (await (await BeginAsync(writer)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
+        (await (await CreateGuardedAsync(writer)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
-        var transaction = await BeginAsync(writer);
+        var transaction = await CreateGuardedAsync(writer);
         var waiting = others.ReadLock("catalog").AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
         (await others.WriteLock("catalog").TryAcquireAsync(TimeSpan.FromMilliseconds(300)).WithTestTimeout()).ShouldBeNull();
         (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
-        var late = await BeginAsync(writer);
+        var late = await CreateGuardedAsync(writer);
         await writer.ReleaseAsync();
         await using var reader = await waiting.WithTestTimeout();
         (await late.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
-        await Should.ThrowAsync<LockLostException>(() => BeginAsync(writer));
+        await Should.ThrowAsync<LockLostException>(() => CreateGuardedAsync(writer));
     }
 
     [Fact]
@@ -42,11 +42,11 @@ public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetim
     {
         await using var locks = Open();
         await using var reader = await locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        (await Should.ThrowAsync<ArgumentException>(() => BeginAsync(reader))).Message.ShouldContain("multiple callers can hold concurrently");
+        (await Should.ThrowAsync<ArgumentException>(() => CreateGuardedAsync(reader))).Message.ShouldContain("multiple callers can hold concurrently");
 
         await using var writer = await ((IReadWriteLease)reader).TryUpgradeAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await (await BeginAsync(writer!)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
+        (await (await CreateGuardedAsync(writer!)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     private RedisLockProvider Open() => Providers.Open(redis.Server, options =>
@@ -55,11 +55,11 @@ public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetim
         options.OperationDeadline = TimeSpan.FromSeconds(30);
     });
 
-    private async Task<ITransaction> BeginAsync(ILockLease lease)
+    private async Task<ITransaction> CreateGuardedAsync(ILockLease lease)
     {
         var transaction = _connection!.GetDatabase().CreateTransaction();
         await lease.GuardAsync(transaction).WithTestTimeout();
-        _ = transaction.StringSetAsync(Written, lease.FencingToken.Value);
+        _ = transaction.StringSetAsync(WrittenKey, lease.FencingToken.Value);
         return transaction;
     }
 }

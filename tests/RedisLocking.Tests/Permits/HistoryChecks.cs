@@ -6,13 +6,13 @@ internal static class HistoryChecks
     /// <summary>Returns the maximum number of concurrent holders.</summary>
     public static int MaxConcurrentHolders(this IEnumerable<LeaseInterval> history)
     {
-        var now = 0;
+        var holders = 0;
         var max = 0;
         var changes = history.SelectMany(held => new[] { (At: held.From, By: 1), (At: held.Until, By: -1) });
         foreach (var (_, by) in changes.OrderBy(change => change.At).ThenBy(change => change.By))
         {
-            now += by;
-            max = Math.Max(max, now);
+            holders += by;
+            max = Math.Max(max, holders);
         }
 
         return max;
@@ -21,17 +21,19 @@ internal static class HistoryChecks
     /// <summary>Asserts that no exclusive lease overlaps another lease.</summary>
     public static void ShouldBeExclusive(this IReadOnlyCollection<LeaseInterval> history, Func<LeaseInterval, bool> isExclusive)
     {
-        LeaseInterval? longest = null, longestExclusive = null;
+        LeaseInterval? latestEnding = null, latestEndingExclusive = null;
         foreach (var held in history.OrderBy(held => held.From))
         {
-            var before = isExclusive(held) ? longest : longestExclusive;
+            var before = isExclusive(held) ? latestEnding : latestEndingExclusive;
             if (before is not null)
                 before.Until.ShouldBeLessThanOrEqualTo(held.From, $"{before} overlaps {held}");
-            longest = Later(longest, held);
-            longestExclusive = isExclusive(held) ? Later(longestExclusive, held) : longestExclusive;
+            latestEnding = GetLatestEnding(latestEnding, held);
+            if (isExclusive(held))
+                latestEndingExclusive = GetLatestEnding(latestEndingExclusive, held);
         }
 
-        static LeaseInterval Later(LeaseInterval? current, LeaseInterval other) => current is not null && current.Until >= other.Until ? current : other;
+        static LeaseInterval GetLatestEnding(LeaseInterval? current, LeaseInterval other) =>
+            current is not null && current.Until >= other.Until ? current : other;
     }
 
     /// <summary>
@@ -41,13 +43,17 @@ internal static class HistoryChecks
     public static void ShouldHaveIncreasingTokens(this IReadOnlyCollection<LeaseInterval> history)
     {
         history.Select(held => held.Token).ShouldBeUnique();
-        var granted = new Queue<LeaseInterval>(history.OrderBy(held => held.From));
-        var greatest = 0L;
+        var byAcquisition = new Queue<LeaseInterval>(history.OrderBy(held => held.From));
+        var maxToken = 0L;
         foreach (var held in history.OrderBy(held => held.RequestedAt))
         {
-            for (; granted.TryPeek(out var before) && before.From < held.RequestedAt; granted.Dequeue())
-                greatest = Math.Max(greatest, before.Token);
-            held.Token.ShouldBeGreaterThan(greatest, $"{held} was requested after that token was issued");
+            while (byAcquisition.TryPeek(out var before) && before.From < held.RequestedAt)
+            {
+                maxToken = Math.Max(maxToken, before.Token);
+                byAcquisition.Dequeue();
+            }
+
+            held.Token.ShouldBeGreaterThan(maxToken, $"{held} was requested after that token was issued");
         }
 
         var last = 0L;
@@ -56,7 +62,8 @@ internal static class HistoryChecks
         {
             held.Token.ShouldBeGreaterThan(held.IsWriter ? last : lastWriter, $"{held} was acquired after that token was issued");
             last = Math.Max(last, held.Token);
-            lastWriter = held.IsWriter ? held.Token : lastWriter;
+            if (held.IsWriter)
+                lastWriter = held.Token;
         }
     }
 }

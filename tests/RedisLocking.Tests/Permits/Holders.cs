@@ -13,17 +13,20 @@ internal static class Holders
     private const string ExpireScript = "return redis.call('MGET', KEYS[1])[1] and redis.call('DEL', KEYS[1]) or redis.call('ZADD', KEYS[1], 'XX', 1, ARGV[1])";
 
     /// <summary>Returns the lease IDs in order of expiration.</summary>
-    public static async Task<IReadOnlyList<string>> HoldersAsync(this RedisServer server, string lockKey) =>
-        [.. (await server.CliAsync("EVAL", HoldersScript, "1", lockKey)).Texts.Select(id => id!).Where(id => !id.StartsWith("size/", StringComparison.Ordinal))];
+    public static async Task<IReadOnlyList<string>> HoldersAsync(this RedisServer server, string lockKey)
+    {
+        var members = await server.CliAsync("EVAL", HoldersScript, "1", lockKey);
+        return [.. members.Texts.Select(id => id!).Where(id => !id.StartsWith("size/", StringComparison.Ordinal))];
+    }
 
     /// <summary>Returns the time until the lease expires unless it's renewed.</summary>
     public static async Task<TimeSpan> LeftAsync(this RedisServer server, string lockKey, string leaseId)
     {
         if ((await server.CliAsync("TYPE", lockKey)).Text == "string")
             return TimeSpan.FromMilliseconds((await server.CliAsync("EVAL", TtlScript, "1", lockKey, leaseId)).Number);
-        var ends = double.Parse((await server.CliAsync("ZSCORE", lockKey, leaseId)).Text!, CultureInfo.InvariantCulture);
+        var expiresAt = double.Parse((await server.CliAsync("ZSCORE", lockKey, leaseId)).Text!, CultureInfo.InvariantCulture);
         var now = (await server.CliAsync("TIME")).Texts.Select(part => long.Parse(part!, CultureInfo.InvariantCulture)).ToArray();
-        return TimeSpan.FromMilliseconds(ends) - TimeSpan.FromSeconds(now[0]) - TimeSpan.FromMicroseconds(now[1]);
+        return TimeSpan.FromMilliseconds(expiresAt) - TimeSpan.FromSeconds(now[0]) - TimeSpan.FromMicroseconds(now[1]);
     }
 
     /// <summary>Expires the lease on the server, as if its holder had crashed.</summary>
@@ -41,7 +44,11 @@ internal static class Holders
         string? held = null;
         await Eventually.BecomesTrueAsync(
             async () =>
-                (held = (await server.HoldersAsync(lockKey)).FirstOrDefault(id => id.Contains($"/{peer.Random}/", StringComparison.Ordinal))) is not null,
+            {
+                var holders = await server.HoldersAsync(lockKey);
+                held = holders.FirstOrDefault(id => id.Contains($"/{peer.Random}/", StringComparison.Ordinal));
+                return held is not null;
+            },
             $"{lockKey} is held by the process {peer.Random}");
         return held!;
     }

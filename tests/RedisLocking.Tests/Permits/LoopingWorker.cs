@@ -17,14 +17,16 @@ internal sealed class LoopingWorker : IAsyncDisposable
     }
 
     /// <summary>Starts a new worker process. See the worker's <c>Loop.cs</c> for the meaning of the arguments.</summary>
-    public static async Task<LoopingWorker> StartAsync(RedisServer server, string what, int seed, int tasks, TimeSpan length, TimeSpan holdTime, TimeSpan ttl) =>
-        await BeginAsync(await WorkerProcess.StartAsync(server), what, seed, tasks, length, holdTime, ttl);
+    public static async Task<LoopingWorker> StartAsync(
+        RedisServer server, string workload, int seed, int tasks, TimeSpan duration, TimeSpan holdTime, TimeSpan ttl) =>
+        await BeginAsync(await WorkerProcess.StartAsync(server), workload, seed, tasks, duration, holdTime, ttl);
 
     /// <summary>Starts the loop in a running process, so that multiple workers can start concurrently.</summary>
-    public static async Task<LoopingWorker> BeginAsync(WorkerProcess process, string what, int seed, int tasks, TimeSpan length, TimeSpan holdTime, TimeSpan ttl)
+    public static async Task<LoopingWorker> BeginAsync(
+        WorkerProcess process, string workload, int seed, int tasks, TimeSpan duration, TimeSpan holdTime, TimeSpan ttl)
     {
         await process.SendAsync(FormattableString.Invariant(
-            $"loop {what} {seed} {tasks} {(int)length.TotalMilliseconds} {(int)holdTime.TotalMilliseconds} {(int)ttl.TotalMilliseconds}"));
+            $"loop {workload} {seed} {tasks} {(int)duration.TotalMilliseconds} {(int)holdTime.TotalMilliseconds} {(int)ttl.TotalMilliseconds}"));
         return new LoopingWorker(process);
     }
 
@@ -43,8 +45,13 @@ internal sealed class LoopingWorker : IAsyncDisposable
     private async Task<IReadOnlyList<string>> ReadAsync()
     {
         var lines = new List<string>();
-        while (await _process.NextLineOrEndAsync() is { } line && line != "looped")
+        var line = await _process.NextLineOrEndAsync();
+        while (line is not (null or "looped"))
+        {
             lines.Add(line);
+            line = await _process.NextLineOrEndAsync();
+        }
+
         return lines;
     }
 }

@@ -14,7 +14,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
     {
         using var cancellation = new CancellationTokenSource();
         var holder = await WaitAsync(Here, kind);
-        var leaving = CreateLock(Here, kind).AcquireAsync(Long, cancellation.Token).AsTask();
+        var leaving = CreateLock(Here, kind).AcquireAsync(LongWait, cancellation.Token).AsTask();
         await Here.UntilJoinedAsync(kind: kind);
         Here.Network.HoldReplies();
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -134,10 +134,12 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
             var random = new Random(worker);
             for (var round = 0; round < 100; round++)
             {
-                var semaphore = CreateLock(
-                    worker % 2 == 0 ? Elsewhere : third, "semaphore", permits, random.Next(20) == 0 ? new LeaseOptions { Owner = "ann" } : null);
+                var peer = worker % 2 == 0 ? Elsewhere : third;
+                var options = random.Next(20) == 0 ? new LeaseOptions { Owner = "ann" } : null;
+                var semaphore = CreateLock(peer, "semaphore", permits, options);
                 var before = Volatile.Read(ref greatest);
-                await using var lease = await semaphore.TryAcquireAsync(random.Next(4) == 0 ? TimeSpan.FromMilliseconds(random.Next(3)) : Long);
+                var wait = random.Next(4) == 0 ? TimeSpan.FromMilliseconds(random.Next(3)) : LongWait;
+                await using var lease = await semaphore.TryAcquireAsync(wait);
                 if (lease is null)
                     continue;
                 Interlocked.Increment(ref holders).ShouldBeLessThanOrEqualTo(permits);

@@ -15,7 +15,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
     {
         var holders = await Task.WhenAll(Enumerable.Range(0, permits).Select(_ => WaitAsync(Here, kind, permits)));
         var before = Here.Network.ScriptCalls;
-        var waiters = Enumerable.Range(0, 10_000).Select(_ => UseAsync(CreateLock(Here, kind, permits).AcquireAsync(Long).AsTask())).ToArray();
+        var waiters = Enumerable.Range(0, 10_000).Select(_ => UseAsync(CreateLock(Here, kind, permits).AcquireAsync(LongWait).AsTask())).ToArray();
         await Server.UntilQueuedAsync(Key, entries: permits);
 
         foreach (var holder in holders)
@@ -36,7 +36,9 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         var holder = await WaitAsync(Here, "semaphore", permits: 2);
         using var cancellation = new CancellationTokenSource();
         var first = WaitAsync(Here, "semaphore", permits: 2);
-        var leaving = Enumerable.Range(0, 8).Select(_ => CreateLock(Here, "semaphore", permits: 2).AcquireAsync(Long, cancellation.Token).AsTask()).ToArray();
+        var leaving = Enumerable.Range(0, 8)
+            .Select(_ => CreateLock(Here, "semaphore", permits: 2).AcquireAsync(LongWait, cancellation.Token).AsTask())
+            .ToArray();
         await holder.DisposeAsync();
         holder = await first;
 
@@ -69,7 +71,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         await passed.DisposeAsync();
         Time.Advance(lease.Ttl!.Value / 2);
         await Eventually.BecomesTrueAsync(
-            () => Here.Measured.Sum("redislocking.renewals", $"redislocking.lock.kind={kind} redislocking.result=renewed") == 1, "it was renewed");
+            () => Here.Measured.Sum("redislocking.renewals", $"redislocking.lock.kind={kind} redislocking.result=renewed") == 1, "the lease was renewed");
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await UntilFreeAsync();
     }
@@ -82,17 +84,17 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         var holder = await WaitAsync(Here, kind);
         var other = WaitAsync(Elsewhere, kind);
         await Server.UntilQueuedAsync(Key);
-        var within = WaitAsync(Here, kind);
-        var after = WaitAsync(Here, kind);
+        var withinBudget = WaitAsync(Here, kind);
+        var afterBudget = WaitAsync(Here, kind);
 
         await holder.DisposeAsync();
-        holder = await within;
+        holder = await withinBudget;
         EndTurn();
         await holder.DisposeAsync();
 
         holder = await other;
-        after.IsCompleted.ShouldBeFalse();
-        (await UseAsync(Task.FromResult(holder))).ShouldBeLessThan(await UseAsync(after));
+        afterBudget.IsCompleted.ShouldBeFalse();
+        (await UseAsync(Task.FromResult(holder))).ShouldBeLessThan(await UseAsync(afterBudget));
     }
 
     [Theory]
@@ -148,7 +150,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         var holder = await WaitAsync(Here, kind);
         var longer = WaitAsync(Here, kind, options: new LeaseOptions { Ttl = TimeSpan.FromMinutes(10) });
         var owned = WaitAsync(Here, kind, options: new LeaseOptions { Owner = "ann" });
-        var alike = WaitAsync(Here, kind);
+        var sameOptions = WaitAsync(Here, kind);
         await Here.UntilJoinedAsync(kind: kind);
 
         await holder.DisposeAsync();
@@ -158,10 +160,10 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         await using (await owned)
         {
             (await Server.HoldersAsync(Key)).ShouldHaveSingleItem().ShouldContain("ann/");
-            alike.IsCompleted.ShouldBeFalse();
+            sameOptions.IsCompleted.ShouldBeFalse();
         }
 
-        await UseAsync(alike);
+        await UseAsync(sameOptions);
         Here.HandOffs("local", kind).ShouldBe(0);
     }
 
@@ -169,16 +171,16 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
     public async Task MaxHold_restarts_for_each_holder_of_a_passed_permit()
     {
         var limited = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(20) };
-        await using var patient = await Peer.OpenAsync(Server, Prefix, options => options.LocalPassBudget = TimeSpan.FromSeconds(10), Time);
-        var holder = await WaitAsync(patient, "semaphore", options: limited);
+        await using var longBudgetPeer = await Peer.OpenAsync(Server, Prefix, options => options.LocalPassBudget = TimeSpan.FromSeconds(10), Time);
+        var holder = await WaitAsync(longBudgetPeer, "semaphore", options: limited);
         Time.Advance(TimeSpan.FromSeconds(5));
-        var waiting = WaitAsync(patient, "semaphore", options: limited);
-        await patient.UntilJoinedAsync(kind: "semaphore");
+        var waiting = WaitAsync(longBudgetPeer, "semaphore", options: limited);
+        await longBudgetPeer.UntilJoinedAsync(kind: "semaphore");
 
         await holder.DisposeAsync();
 
         await using var lease = await waiting;
-        patient.HandOffs("local", "semaphore").ShouldBe(1);
+        longBudgetPeer.HandOffs("local", "semaphore").ShouldBe(1);
         Time.Advance(TimeSpan.FromSeconds(18));
         lease.ThrowIfLost();
         Time.Advance(TimeSpan.FromSeconds(2));

@@ -7,7 +7,7 @@ namespace RedisLocking.Tests.Permits;
 [Tier.Redis]
 public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBase(redis)
 {
-    private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ShortWait = TimeSpan.FromMilliseconds(100);
 
     [Fact]
     public async Task More_readers_than_queue_entries_acquire_together_before_the_writer_of_another_process()
@@ -89,14 +89,14 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
     public async Task Next_waiter_inherits_the_queue_entry_of_a_waiter_that_timed_out(string kind)
     {
         var holder = await CreateLock(Elsewhere, kind).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var first = CreateLock(Here, kind).TryAcquireAsync(Short).AsTask();
+        var first = CreateLock(Here, kind).TryAcquireAsync(ShortWait).AsTask();
         var second = WaitAsync(Here, kind);
-        var third = CreateLock(Here, kind).TryAcquireAsync(Short).AsTask();
+        var third = CreateLock(Here, kind).TryAcquireAsync(ShortWait).AsTask();
         await Here.UntilJoinedAsync(kind: kind);
         var other = WaitAsync(Elsewhere, kind);
         var entries = await Server.UntilQueuedAsync(Key, entries: 2);
 
-        Time.Advance(2 * Short);
+        Time.Advance(2 * ShortWait);
 
         (await Task.WhenAll(first, third).WithTestTimeout()).ShouldAllBe(lease => lease == null);
         (await Server.QueueEntriesAsync(Key)).ShouldBe(entries);
@@ -109,8 +109,8 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
     public async Task Waits_that_expire_before_the_first_reply_get_as_many_leases_as_there_are_permits()
     {
         Here.Network.HoldReplies();
-        var waiters = Enumerable.Range(0, 10).Select(_ => CreateLock(Here, "semaphore", permits: 3).TryAcquireAsync(Short).AsTask()).ToArray();
-        Time.Advance(2 * Short);
+        var waiters = Enumerable.Range(0, 10).Select(_ => CreateLock(Here, "semaphore", permits: 3).TryAcquireAsync(ShortWait).AsTask()).ToArray();
+        Time.Advance(2 * ShortWait);
         waiters.ShouldAllBe(waiter => !waiter.IsCompleted);
 
         Here.Network.PassReplies();
@@ -128,7 +128,9 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
     {
         Here.Network.HoldRequests();
         var waiters = Enumerable.Range(0, 10)
-            .Select(index => CreateLock(Here, "semaphore", permits: 2, new LeaseOptions { Owner = $"{index / 3}" }).TryAcquireAsync(Short).AsTask()).ToArray();
+            .Select(index => CreateLock(Here, "semaphore", permits: 2, new LeaseOptions { Owner = $"{index / 3}" }))
+            .Select(semaphore => semaphore.TryAcquireAsync(ShortWait).AsTask())
+            .ToArray();
 
         Time.Advance(TimeSpan.FromSeconds(21));
 
@@ -144,7 +146,8 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
         var both = Here.Locks.AllOf(CreateLock(Here, "semaphore"), Here.Locks.WriteLock("template"));
         var waiters = Enumerable.Range(0, 20).Select(async index =>
         {
-            await using var lease = await (index % 2 == 0 ? CreateLock(Here, "semaphore") : both).AcquireAsync(Long);
+            var requested = index % 2 == 0 ? CreateLock(Here, "semaphore") : both;
+            await using var lease = await requested.AcquireAsync(LongWait);
             return index % 2 == 0 ? lease.FencingToken : lease.Parts[0].FencingToken;
         }).ToArray();
 

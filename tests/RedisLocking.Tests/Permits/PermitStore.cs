@@ -19,7 +19,7 @@ internal sealed class PermitStore : IAsyncDisposable
     private static readonly TimeSpan Deadline = TestTimeouts.ServerCall;
 
     private readonly RedisConnection _connection;
-    private readonly LockMetrics _metrics = new(null);
+    private readonly LockMetrics _metrics = new(factory: null);
     private readonly LeaseHost _host;
     private readonly LockStore _store;
     private readonly MonotonicClock _clock = new(TimeProvider.System);
@@ -61,7 +61,7 @@ internal sealed class PermitStore : IAsyncDisposable
         return [.. ((byte[])replies!).Chunk(sizeof(long)).Select(reply => AcquireReply.From(BinaryPrimitives.ReadInt64BigEndian(reply)))];
     }
 
-    public Task<long> ReleaseAsync(string id) => SendAsync(_store.Releases, id, default);
+    public Task<long> ReleaseAsync(string id) => SendAsync(_store.Releases, id, terms: default);
 
     public Task<long> RenewAsync(string id, int ttl = 60_000) => SendAsync(_store.Renewals, id, new BatchedTerms(ttl, Tokens: 0));
 

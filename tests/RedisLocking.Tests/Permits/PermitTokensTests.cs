@@ -20,8 +20,8 @@ public sealed class PermitTokensTests
     [InlineData(20, 11, false)]
     [InlineData(19, 1, false)]
     [InlineData(110, 1, false)]
-    public void TryTake_succeeds_only_for_waiters_and_entries_that_existed_when_the_tokens_were_reserved(long hold, long arrival, bool takes) =>
-        _tokens.TryTake(hold, arrival, out _).ShouldBe(takes);
+    public void TryTake_succeeds_only_for_waiters_and_entries_that_existed_when_the_tokens_were_reserved(long entryToken, long arrival, bool expected) =>
+        _tokens.TryTake(entryToken, arrival, out _).ShouldBe(expected);
 
     [Fact]
     public void TryTake_fails_after_a_greater_token_was_used()

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>Tests the Redis scripts for read and write locks.</summary>
+/// <summary>Tests the Redis scripts for read and write locks. A failed acquire returns the negated time, in milliseconds, until a holder expires.</summary>
 [Tier.Redis]
 public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifetime
 {
@@ -195,7 +195,8 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         await using var listening = await _store.ListenAsync("bbb");
         var replies = await _store.JoinInOneCallAsync(WriterA, ReaderA, WriterB, ReaderC);
 
-        replies.Select(reply => reply.Status).ShouldBe([AcquireStatus.Granted, AcquireStatus.QueuedNotSubscribed, AcquireStatus.Queued, AcquireStatus.QueuedNotSubscribed]);
+        replies.Select(reply => reply.Status).ShouldBe(
+            [AcquireStatus.Granted, AcquireStatus.QueuedNotSubscribed, AcquireStatus.Queued, AcquireStatus.QueuedNotSubscribed]);
         replies.Select(reply => reply.WaitersAhead).ShouldBe([0, 0, 1, 2]);
         replies[1].Number.ShouldBeInRange(30_000, 60_000);
         (await _store.WaitersAsync()).ShouldBe([ReaderA, WriterB, ReaderC]);
@@ -280,7 +281,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     {
         await _store.AcquireAsync(WriterA);
         await _store.PollAsync(WriterB);
-        await Server.CliAsync("SET", _store.Counter, "somebody's text");
+        await Server.CliAsync("SET", _store.Counter, "foreign text");
 
         (await _store.ReleaseAsync(WriterA)).ShouldBe(1);
 
@@ -289,7 +290,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
 
     [Theory]
     [InlineData("v1/machine/1/zzz/1", "the lock is held as a mutex and was asked for as a readers-writer lock")]
-    [InlineData("somebody's text", "the lock holds what this version did not write")]
+    [InlineData("foreign text", "the lock holds what this version did not write")]
     public async Task Acquire_fails_and_changes_nothing_when_the_key_is_a_mutex_or_a_foreign_string(string value, string message)
     {
         await Server.CliAsync("SET", _store.Keys.Lock, value);

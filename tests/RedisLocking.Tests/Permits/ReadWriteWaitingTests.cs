@@ -10,11 +10,13 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
 {
     private const string Key = "locks:{catalog}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     // B's clock is frozen, so B polls only when a test makes it, like a process that has crashed or receives no messages.
     private readonly ManualTime _time = new();
-    private Peer _a = null!, _b = null!, _c = null!;
+    private Peer _a = null!;
+    private Peer _b = null!;
+    private Peer _c = null!;
 
     public override async ValueTask InitializeAsync()
     {
@@ -27,10 +29,10 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     [Fact]
     public async Task Dead_writer_at_the_head_of_the_queue_does_not_block_the_readers_behind_it()
     {
-        await using var reader = await ReadAsync(_a);
-        _ = _b.Locks.WriteLock("catalog").AcquireAsync(Long).AsTask();
+        await using var reader = await AcquireReaderAsync(_a);
+        _ = _b.Locks.WriteLock("catalog").AcquireAsync(LongWait).AsTask();
         await _b.UntilJoinedAsync(kind: "write");
-        var waiting = Enumerable.Range(0, 3).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask()).ToArray();
+        var waiting = Enumerable.Range(0, 3).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(LongWait).AsTask()).ToArray();
         await Server.UntilQueuedAsync(Key, entries: 4);
 
         await _b.CutOffAsync();
@@ -46,10 +48,10 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     [Fact]
     public async Task Writer_that_dies_after_a_handoff_blocks_the_lock_for_the_handoff_window_rather_than_the_TTL()
     {
-        var reader = await ReadAsync(_a);
-        _ = _b.Locks.WriteLock("catalog").AcquireAsync(Long).AsTask();
+        var reader = await AcquireReaderAsync(_a);
+        _ = _b.Locks.WriteLock("catalog").AcquireAsync(LongWait).AsTask();
         await _b.UntilJoinedAsync(kind: "write");
-        var waiting = _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask();
+        var waiting = _c.Locks.ReadLock("catalog").AcquireAsync(LongWait).AsTask();
         await Server.UntilQueuedAsync(Key, entries: 2);
 
         _b.Network.HoldReplies();
@@ -58,7 +60,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         await _b.CutOffAsync();
 
         await using var next = await waiting.WithTestTimeout();
-        ServedAfter(startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(10));
+        MeasureAndLog(startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(10));
     }
 
     [Fact]
@@ -68,14 +70,14 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await stopped.SendAsync("acquire catalog 300000 30000 write");
         await Server.UntilQueuedAsync(Key);
-        var waiting = Enumerable.Range(0, 3).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask()).ToArray();
+        var waiting = Enumerable.Range(0, 3).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(LongWait).AsTask()).ToArray();
         await Server.UntilQueuedAsync(Key, entries: 4);
 
         stopped.Pause();
         var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
         var readers = await Task.WhenAll(waiting).WithTestTimeout();
-        ServedAfter(startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(10));
+        MeasureAndLog(startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(10));
 
         stopped.Resume();
         var line = stopped.NextLineAsync();
@@ -84,7 +86,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         foreach (var reader in readers)
             (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await line).ShouldStartWith("granted ");
-        FencingToken.Parse((await line)["granted ".Length..], null).ShouldBeGreaterThan(readers.Max(reader => reader.FencingToken));
+        FencingToken.Parse((await line)["granted ".Length..], provider: null).ShouldBeGreaterThan(readers.Max(reader => reader.FencingToken));
     }
 
     [Theory]
@@ -94,9 +96,10 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     {
         var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var leaving = (kind == "read" ? _b.Locks.ReadLock("catalog") : _b.Locks.WriteLock("catalog")).AcquireAsync(Long, cancellation.Token).AsTask();
+        var requested = kind == "read" ? _b.Locks.ReadLock("catalog") : _b.Locks.WriteLock("catalog");
+        var leaving = requested.AcquireAsync(LongWait, cancellation.Token).AsTask();
         await _b.UntilJoinedAsync(kind: kind);
-        var waiting = _c.Locks.WriteLock("catalog").AcquireAsync(Long).AsTask();
+        var waiting = _c.Locks.WriteLock("catalog").AcquireAsync(LongWait).AsTask();
         await Server.UntilQueuedAsync(Key, entries: 2);
         _b.Network.HoldReplies();
         await holder.DisposeAsync();
@@ -138,7 +141,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
 
         async Task WriteAsync(Peer peer)
         {
-            await using var lease = await peer.Locks.WriteLock("catalog").AcquireAsync(Long);
+            await using var lease = await peer.Locks.WriteLock("catalog").AcquireAsync(LongWait);
             Interlocked.Increment(ref writers).ShouldBe(1);
             Volatile.Read(ref readers).ShouldBe(0);
             await Task.Delay(2);
@@ -147,7 +150,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
 
         async Task ReadOnceAsync(Peer peer)
         {
-            await using var lease = await peer.Locks.ReadLock("catalog").AcquireAsync(Long);
+            await using var lease = await peer.Locks.ReadLock("catalog").AcquireAsync(LongWait);
             Interlocked.Increment(ref readers);
             Volatile.Read(ref writers).ShouldBe(0);
             await Task.Delay(2);
@@ -159,7 +162,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     public async Task Closing_the_provider_fails_its_waiters_and_removes_their_queue_entries()
     {
         await using var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = Enumerable.Range(0, 8).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask()).ToArray();
+        var waiting = Enumerable.Range(0, 8).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(LongWait).AsTask()).ToArray();
         await Server.UntilQueuedAsync(Key, entries: 8);
 
         await _c.Locks.DisposeAsync().AsTask().WithTestTimeout();
@@ -170,12 +173,13 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         holder.ThrowIfLost();
     }
 
-    private static async Task<ILockLease> ReadAsync(Peer peer) => await peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+    private static async Task<ILockLease> AcquireReaderAsync(Peer peer) =>
+        await peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-    private TimeSpan ServedAfter(long since)
+    private TimeSpan MeasureAndLog(long startedAt)
     {
-        var passed = TimeProvider.System.GetElapsedTime(since);
-        output.WriteLine($"served after {passed.TotalMilliseconds:0} ms");
-        return passed;
+        var elapsed = TimeProvider.System.GetElapsedTime(startedAt);
+        output.WriteLine($"served after {elapsed.TotalMilliseconds:0} ms");
+        return elapsed;
     }
 }

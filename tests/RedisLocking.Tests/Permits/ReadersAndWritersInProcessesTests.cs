@@ -10,10 +10,10 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
 {
     private const string Key = "locks:{catalog}";
     private const int Processes = 8;
-    private const int TasksEach = 4;
+    private const int TasksPerProcess = 4;
 
-    private static readonly TimeSpan Length = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan RunDuration = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HoldTime = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(30);
 
     [Fact]
@@ -25,7 +25,7 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
         try
         {
             await SendToAllAsync(workers, "acquire catalog 0 60000 read 8");
-            var first = await Task.WhenAll(workers.Select(worker => NextAsync(worker, "granted ", times: 8)));
+            var first = await Task.WhenAll(workers.Select(worker => ReadValuesAsync(worker, "granted ", times: 8)));
             (await server.HoldersAsync(Key)).Count.ShouldBe(64);
 
             var writing = peer.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
@@ -37,9 +37,9 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
             var writer = await writing.WithTestTimeout();
 
             (await server.HoldersAsync(Key)).ShouldBe([writer.LeaseId]);
-            first.SelectMany(tokens => tokens).ShouldAllBe(token => FencingToken.Parse(token, null) < writer.FencingToken);
+            first.SelectMany(tokens => tokens).ShouldAllBe(token => FencingToken.Parse(token, provider: null) < writer.FencingToken);
             await writer.DisposeAsync();
-            var later = await Task.WhenAll(workers.Select(GrantedAfterReleasesAsync));
+            var later = await Task.WhenAll(workers.Select(ReadTokenAmongReleasesAsync));
             later.ShouldAllBe(token => token > writer.FencingToken);
             (await server.HoldersAsync(Key)).Count.ShouldBe(Processes);
         }
@@ -55,7 +55,8 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
         await using var server = await RedisServer.StartAsync();
         var processes = await Task.WhenAll(Enumerable.Range(0, Processes).Select(_ => WorkerProcess.StartAsync(server)));
         var workers = await Task.WhenAll(
-            processes.Select((process, index) => LoopingWorker.BeginAsync(process, "rw:catalog", seed: index * 100, TasksEach, Length, Hold, Ttl)));
+            processes.Select((process, index) =>
+                LoopingWorker.BeginAsync(process, "rw:catalog", seed: index * 100, TasksPerProcess, RunDuration, HoldTime, Ttl)));
         try
         {
             var histories = await Task.WhenAll(workers.Select(worker => worker.HistoryAsync()));
@@ -63,7 +64,7 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
             var all = histories.SelectMany(history => history).ToArray();
             all.ShouldBeExclusive(held => held.IsWriter);
             all.ShouldHaveIncreasingTokens();
-            histories.ShouldAllBe(history => history.Count >= TasksEach);
+            histories.ShouldAllBe(history => history.Count >= TasksPerProcess);
             ShouldNotStarve(all);
             var readers = all.Where(held => !held.IsWriter).ToArray();
             var maxWait = all.Max(held => held.Waited);
@@ -89,26 +90,27 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
             kind.ShouldContain(held => held.From > middle);
         }
 
-        MedianWait(writers).ShouldBeLessThan(10 * MedianWait(readers));
-        MedianWait(readers).ShouldBeLessThan(10 * MedianWait(writers));
+        GetMedianWait(writers).ShouldBeLessThan(10 * GetMedianWait(readers));
+        GetMedianWait(readers).ShouldBeLessThan(10 * GetMedianWait(writers));
     }
 
-    private static TimeSpan MedianWait(LeaseInterval[] kind) => kind.Select(held => held.Waited).Order().ElementAt(kind.Length / 2);
+    private static TimeSpan GetMedianWait(LeaseInterval[] kind) => kind.Select(held => held.Waited).Order().ElementAt(kind.Length / 2);
 
     private static Task SendToAllAsync(WorkerProcess[] workers, string command) => Task.WhenAll(workers.Select(worker => worker.SendAsync(command)));
 
     // After the writer releases, a reader can acquire the lock before its process has received the replies to all its own releases.
-    private static async Task<FencingToken> GrantedAfterReleasesAsync(WorkerProcess worker)
+    private static async Task<FencingToken> ReadTokenAmongReleasesAsync(WorkerProcess worker)
     {
         var lines = new List<string>();
-        while (lines.Count < 9)
+        const int Releases = 8;
+        while (lines.Count < Releases + 1)
             lines.Add(await worker.NextLineAsync());
-        lines.Count(line => line.StartsWith("released ", StringComparison.Ordinal)).ShouldBe(8);
+        lines.Count(line => line.StartsWith("released ", StringComparison.Ordinal)).ShouldBe(Releases);
         var granted = lines.Where(line => line.StartsWith("granted ", StringComparison.Ordinal)).ShouldHaveSingleItem();
-        return FencingToken.Parse(granted["granted ".Length..], null);
+        return FencingToken.Parse(granted["granted ".Length..], provider: null);
     }
 
-    private static async Task<IReadOnlyList<string>> NextAsync(WorkerProcess worker, string prefix, int times = 1)
+    private static async Task<IReadOnlyList<string>> ReadValuesAsync(WorkerProcess worker, string prefix, int times = 1)
     {
         var values = new List<string>();
         while (values.Count < times)

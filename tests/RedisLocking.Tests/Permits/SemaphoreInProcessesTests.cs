@@ -10,8 +10,8 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
     private const int Processes = 8;
     private const int Permits = 3;
 
-    private static readonly TimeSpan Length = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RunDuration = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HoldTime = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(2);
 
     [Fact]
@@ -19,31 +19,34 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
     {
         await using var server = await RedisServer.StartAsync();
         await using var peer = await Peer.OpenAsync(server);
-        var seed = 0;
-        var workers = (await Task.WhenAll(Enumerable.Range(0, Processes).Select(_ => StartAsync(server, Interlocked.Increment(ref seed))))).ToList();
+        var workers = (await Task.WhenAll(Enumerable.Range(1, Processes).Select(number => StartAsync(server, seed: number)))).ToList();
+        var seed = Processes;
         var killed = new List<LoopingWorker>();
         try
         {
             var random = new Random(6);
-            for (var startedAt = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(startedAt) < Length;)
+            var startedAt = TimeProvider.System.GetTimestamp();
+            while (TimeProvider.System.GetElapsedTime(startedAt) < RunDuration)
             {
                 await Task.Delay(random.Next(200, 600), TestContext.Current.CancellationToken);
                 var index = random.Next(Processes);
                 await workers[index].KillAsync();
                 killed.Add(workers[index]);
-                workers[index] = await StartAsync(server, Interlocked.Increment(ref seed));
+                seed++;
+                workers[index] = await StartAsync(server, seed);
             }
 
             await Task.WhenAll(workers.Select(worker => worker.KillAsync()));
-            var dead = TimeProvider.System.GetTimestamp();
-            await AllPermitsAreBackAsync(peer, dead);
+            var killedAt = TimeProvider.System.GetTimestamp();
+            await ShouldRecoverAllPermitsAsync(peer, killedAt);
 
             var histories = await Task.WhenAll(killed.Concat(workers).Select(worker => worker.HistoryAsync()));
             var all = histories.SelectMany(history => history).ToArray();
             output.WriteLine($"{killed.Count} killed, {all.Length} leases, {all.MaxConcurrentHolders()} concurrently");
             all.MaxConcurrentHolders().ShouldBeInRange(1, Permits);
             all.Select(held => held.Token).ShouldBeUnique();
-            await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"], "only the counter is left", TimeSpan.FromMinutes(1));
+            await Eventually.BecomesTrueAsync(
+                async () => (await server.KeysAsync()) is ["locks:token"], "only the counter is left", TimeSpan.FromMinutes(1));
         }
         finally
         {
@@ -52,17 +55,17 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
     }
 
     // On an idle machine, this takes less than the TTL plus one second.
-    private async Task AllPermitsAreBackAsync(Peer peer, long since)
+    private async Task ShouldRecoverAllPermitsAsync(Peer peer, long since)
     {
         var all = await Task.WhenAll(
             Enumerable.Range(0, Permits).Select(_ => peer.Locks.Semaphore("smtp", Permits).AcquireAsync(TimeSpan.FromMinutes(5)).AsTask())).WithTestTimeout();
-        var passed = TimeProvider.System.GetElapsedTime(since);
-        output.WriteLine($"all permits were back after {passed.TotalMilliseconds:0} ms");
-        passed.ShouldBeLessThan(Ttl + TimeSpan.FromSeconds(10));
+        var elapsed = TimeProvider.System.GetElapsedTime(since);
+        output.WriteLine($"all permits were back after {elapsed.TotalMilliseconds:0} ms");
+        elapsed.ShouldBeLessThan(Ttl + TimeSpan.FromSeconds(10));
         foreach (var lease in all)
             (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     private static Task<LoopingWorker> StartAsync(RedisServer server, int seed) =>
-        LoopingWorker.StartAsync(server, $"semaphore:smtp:{Permits}", seed * 100, tasks: 2, TimeSpan.FromMinutes(10), Hold, Ttl);
+        LoopingWorker.StartAsync(server, $"semaphore:smtp:{Permits}", seed * 100, tasks: 2, TimeSpan.FromMinutes(10), HoldTime, Ttl);
 }

@@ -19,18 +19,18 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     [Fact]
     public async Task Acquire_is_rejected_when_all_permits_are_held()
     {
-        (await _store.AcquireAsync(Permit(1, of: 2))).ShouldBeGreaterThan(0);
-        (await _store.AcquireAsync(Permit(2, of: 2))).ShouldBeGreaterThan(0);
+        (await _store.AcquireAsync(PermitId(1, of: 2))).ShouldBeGreaterThan(0);
+        (await _store.AcquireAsync(PermitId(2, of: 2))).ShouldBeGreaterThan(0);
 
-        (await _store.AcquireAsync(Permit(3, of: 2))).ShouldBeInRange(-60_000, -1);
-        await _store.ReleaseAsync(Permit(1, of: 2));
-        (await _store.AcquireAsync(Permit(3, of: 2))).ShouldBeGreaterThan(0);
+        (await _store.AcquireAsync(PermitId(3, of: 2))).ShouldBeInRange(-60_000, -1);
+        await _store.ReleaseAsync(PermitId(1, of: 2));
+        (await _store.AcquireAsync(PermitId(3, of: 2))).ShouldBeGreaterThan(0);
     }
 
     [Fact]
     public async Task Batched_acquires_do_not_exceed_the_permit_count()
     {
-        var replies = await Task.WhenAll(Enumerable.Range(1, 10).Select(lease => _store.AcquireAsync(Permit(lease, of: 3))));
+        var replies = await Task.WhenAll(Enumerable.Range(1, 10).Select(lease => _store.AcquireAsync(PermitId(lease, of: 3))));
 
         replies.Count(reply => reply > 0).ShouldBe(3);
         (await _store.HoldersAsync()).Length.ShouldBe(3);
@@ -53,12 +53,12 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Extend_WithOtherIds_ReportsWhichOfThemAreHeld()
+    public async Task Extend_reports_which_of_the_other_lease_IDs_are_held()
     {
-        await _store.AcquireAsync(Permit(1, of: 3));
-        await _store.AcquireAsync(Permit(3, of: 3));
+        await _store.AcquireAsync(PermitId(1, of: 3));
+        await _store.AcquireAsync(PermitId(3, of: 3));
 
-        var reply = await _store.ExtendAsync(Permit(1, of: 3), Permit(2, of: 3), Permit(3, of: 3));
+        var reply = await _store.ExtendAsync(PermitId(1, of: 3), PermitId(2, of: 3), PermitId(3, of: 3));
 
         reply.AreOtherIdsHeld.ShouldBe([false, true]);
     }
@@ -66,47 +66,47 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     [Fact]
     public async Task Permit_of_an_expired_holder_becomes_available()
     {
-        await _store.AcquireAsync(Permit(1, of: 2));
-        await _store.AcquireAsync(Permit(2, of: 2));
-        await _store.ExpireAsync(Permit(1, of: 2));
+        await _store.AcquireAsync(PermitId(1, of: 2));
+        await _store.AcquireAsync(PermitId(2, of: 2));
+        await _store.ExpireAsync(PermitId(1, of: 2));
 
-        (await _store.AcquireAsync(Permit(3, of: 2))).ShouldBeGreaterThan(0);
+        (await _store.AcquireAsync(PermitId(3, of: 2))).ShouldBeGreaterThan(0);
 
-        (await _store.HoldersAsync()).ShouldBe([Permit(2, of: 2), Permit(3, of: 2)], ignoreOrder: true);
+        (await _store.HoldersAsync()).ShouldBe([PermitId(2, of: 2), PermitId(3, of: 2)], ignoreOrder: true);
     }
 
     [Fact]
     public async Task Semaphore_uses_the_size_of_the_caller_when_all_holders_have_expired()
     {
-        await _store.AcquireAsync(Permit(1, of: 1));
-        await _store.ExpireAsync(Permit(1, of: 1));
+        await _store.AcquireAsync(PermitId(1, of: 1));
+        await _store.ExpireAsync(PermitId(1, of: 1));
 
-        (await _store.AcquireAsync(Permit(2, of: 2))).ShouldBeGreaterThan(0);
-        (await _store.AcquireAsync(Permit(3, of: 2))).ShouldBeGreaterThan(0);
+        (await _store.AcquireAsync(PermitId(2, of: 2))).ShouldBeGreaterThan(0);
+        (await _store.AcquireAsync(PermitId(3, of: 2))).ShouldBeGreaterThan(0);
     }
 
     [Fact]
     public async Task Release_admits_as_many_waiters_as_there_are_free_permits()
     {
-        await _store.AcquireAsync(Permit(1, of: 2));
-        await _store.AcquireAsync(Permit(2, of: 2));
+        await _store.AcquireAsync(PermitId(1, of: 2));
+        await _store.AcquireAsync(PermitId(2, of: 2));
         for (var lease = 3; lease <= 5; lease++)
-            await _store.PollAsync(Permit(lease, of: 2));
+            await _store.PollAsync(PermitId(lease, of: 2));
 
-        (await _store.ReleaseAsync(Permit(1, of: 2))).ShouldBe(2);
+        (await _store.ReleaseAsync(PermitId(1, of: 2))).ShouldBe(2);
 
-        (await _store.HoldersAsync()).ShouldBe([Permit(2, of: 2), Permit(3, of: 2)], ignoreOrder: true);
-        (await _store.WaitersAsync()).ShouldBe([Permit(4, of: 2), Permit(5, of: 2)]);
+        (await _store.HoldersAsync()).ShouldBe([PermitId(2, of: 2), PermitId(3, of: 2)], ignoreOrder: true);
+        (await _store.WaitersAsync()).ShouldBe([PermitId(4, of: 2), PermitId(5, of: 2)]);
     }
 
     [Fact]
     public async Task Releasing_the_last_permit_deletes_the_lock_key()
     {
-        await _store.AcquireAsync(Permit(1, of: 2));
-        await _store.AcquireAsync(Permit(2, of: 2));
+        await _store.AcquireAsync(PermitId(1, of: 2));
+        await _store.AcquireAsync(PermitId(2, of: 2));
 
-        (await _store.ReleaseAsync(Permit(1, of: 2))).ShouldBe(1);
-        (await _store.ReleaseAsync(Permit(2, of: 2))).ShouldBe(1);
+        (await _store.ReleaseAsync(PermitId(1, of: 2))).ShouldBe(1);
+        (await _store.ReleaseAsync(PermitId(2, of: 2))).ShouldBe(1);
 
         (await Server.KeysAsync(_store.Prefix)).ShouldBe([_store.Counter]);
     }
@@ -114,9 +114,9 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     [Fact]
     public async Task Leave_by_the_last_holder_deletes_the_lock_key()
     {
-        await _store.AcquireAsync(Permit(1, of: 2));
+        await _store.AcquireAsync(PermitId(1, of: 2));
 
-        (await _store.LeaveAsync(Permit(1, of: 2))).ShouldBeTrue();
+        (await _store.LeaveAsync(PermitId(1, of: 2))).ShouldBeTrue();
 
         (await Server.KeysAsync(_store.Prefix)).ShouldBe([_store.Counter]);
     }
@@ -125,29 +125,29 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     [Tier.System]
     public async Task Size_of_a_newer_provider_applies_to_all_callers_and_evicts_no_holder()
     {
-        await using var newer = await NewerAsync();
+        await using var newer = await CreateNewerStoreAsync();
         for (var lease = 1; lease <= 3; lease++)
-            await _store.AcquireAsync(Permit(lease, of: 3));
+            await _store.AcquireAsync(PermitId(lease, of: 3));
 
-        HasOtherPermitCount(await newer.AcquireAsync(Permit(4, of: 1))).ShouldBeTrue();
+        HasOtherPermitCount(await newer.AcquireAsync(PermitId(4, of: 1))).ShouldBeTrue();
 
         (await _store.HoldersAsync()).Length.ShouldBe(3);
-        await _store.ReleaseAsync(Permit(1, of: 3));
-        HasOtherPermitCount(await _store.AcquireAsync(Permit(5, of: 3))).ShouldBeTrue();
-        await _store.ReleaseAsync(Permit(2, of: 3));
-        await _store.ReleaseAsync(Permit(3, of: 3));
-        (await newer.AcquireAsync(Permit(6, of: 1))).ShouldBeGreaterThan(0);
+        await _store.ReleaseAsync(PermitId(1, of: 3));
+        HasOtherPermitCount(await _store.AcquireAsync(PermitId(5, of: 3))).ShouldBeTrue();
+        await _store.ReleaseAsync(PermitId(2, of: 3));
+        await _store.ReleaseAsync(PermitId(3, of: 3));
+        (await newer.AcquireAsync(PermitId(6, of: 1))).ShouldBeGreaterThan(0);
     }
 
     [Fact]
     [Tier.System]
     public async Task Greater_size_of_a_newer_provider_admits_waiters()
     {
-        await using var newer = await NewerAsync();
-        await _store.AcquireAsync(Permit(1, of: 1));
-        await _store.PollAsync(Permit(2, of: 1));
+        await using var newer = await CreateNewerStoreAsync();
+        await _store.AcquireAsync(PermitId(1, of: 1));
+        await _store.PollAsync(PermitId(2, of: 1));
 
-        var reply = await newer.PollAsync(Permit(3, of: 3));
+        var reply = await newer.PollAsync(PermitId(3, of: 3));
 
         reply.Status.ShouldBe(AcquireStatus.Granted);
         reply.HasOtherPermitCount.ShouldBeTrue();
@@ -158,40 +158,40 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     [Tier.System]
     public async Task Size_of_an_older_provider_is_ignored()
     {
-        await using var newer = await NewerAsync();
-        await newer.AcquireAsync(Permit(1, of: 1));
+        await using var newer = await CreateNewerStoreAsync();
+        await newer.AcquireAsync(PermitId(1, of: 1));
 
-        HasOtherPermitCount(await _store.AcquireAsync(Permit(2, of: 5))).ShouldBeTrue();
-        (await _store.PollAsync(Permit(2, of: 5))).ShouldSatisfyAllConditions(
+        HasOtherPermitCount(await _store.AcquireAsync(PermitId(2, of: 5))).ShouldBeTrue();
+        (await _store.PollAsync(PermitId(2, of: 5))).ShouldSatisfyAllConditions(
             reply => reply.Status.ShouldBe(AcquireStatus.QueuedNotSubscribed),
             reply => reply.HasOtherPermitCount.ShouldBeTrue());
 
-        (await _store.HoldersAsync()).ShouldBe([Permit(1, of: 1)]);
+        (await _store.HoldersAsync()).ShouldBe([PermitId(1, of: 1)]);
     }
 
     [Fact]
     public async Task Acquiring_a_semaphore_as_another_kind_fails_and_reports_both_kinds()
     {
-        await _store.AcquireAsync(Permit(1, of: 2));
+        await _store.AcquireAsync(PermitId(1, of: 2));
 
         (await Should.ThrowAsync<StoreFailure>(() => _store.AcquireAsync(PermitStore.Id("aaa", "1r")))).Message
             .ShouldBe("the lock is held as a semaphore and was asked for as a readers-writer lock: a name stands for one kind of lock");
         (await Should.ThrowAsync<StoreFailure>(() => _store.PollAsync(PermitStore.Id("aaa", "1w")))).Message
             .ShouldBe("the lock is held as a semaphore and was asked for as a readers-writer lock: a name stands for one kind of lock");
 
-        (await _store.HoldersAsync()).ShouldBe([Permit(1, of: 2)]);
+        (await _store.HoldersAsync()).ShouldBe([PermitId(1, of: 2)]);
     }
 
-    private static string Permit(int lease, int of) => PermitStore.Id("aaa", $"{lease}s{of}");
+    private static string PermitId(int lease, int of) => PermitStore.Id("aaa", $"{lease}s{of}");
 
     // Bit 62 of the reply is flipped when the permit count differs. See acquire.lua.
     private static bool HasOtherPermitCount(long reply) => (reply < 0) != ((reply & (1L << 62)) != 0);
 
-    private async Task<PermitStore> NewerAsync()
+    private async Task<PermitStore> CreateNewerStoreAsync()
     {
         // The newer of two providers is determined by the clock, with millisecond resolution.
         var later = TimeProvider.System.GetUtcNow().AddMilliseconds(20);
-        await Eventually.BecomesTrueAsync(() => TimeProvider.System.GetUtcNow() > later, "the clock has moved on");
+        await Eventually.BecomesTrueAsync(() => TimeProvider.System.GetUtcNow() > later, "the clock has advanced");
         return new PermitStore(Server, _store.Prefix);
     }
 }

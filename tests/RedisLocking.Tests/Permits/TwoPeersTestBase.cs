@@ -8,7 +8,7 @@ namespace RedisLocking.Tests.Permits;
 /// </summary>
 public abstract class TwoPeersTestBase(RedisServerFixture redis) : IAsyncLifetime
 {
-    private protected static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private protected static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     private protected string Prefix { get; } = Providers.NewPrefix();
 
@@ -51,8 +51,9 @@ public abstract class TwoPeersTestBase(RedisServerFixture redis) : IAsyncLifetim
 
     /// <summary>Requests the lock immediately and waits for it, up to the test timeout.</summary>
     private protected static Task<ILockLease> WaitAsync(Peer peer, string kind, int permits = 1, LeaseOptions? options = null) =>
-        CreateLock(peer, kind, permits, options).AcquireAsync(Long).AsTask().WithTestTimeout();
+        CreateLock(peer, kind, permits, options).AcquireAsync(LongWait).AsTask().WithTestTimeout();
 
+    /// <summary>Waits for the lease, releases it, and returns its fencing token.</summary>
     private protected static async Task<FencingToken> UseAsync(Task<ILockLease> waiting)
     {
         await using var lease = await waiting;

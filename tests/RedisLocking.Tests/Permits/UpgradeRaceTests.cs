@@ -9,11 +9,12 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{catalog}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     // B's clock is frozen, so its polls and renewals occur only when a test advances it.
     private readonly ManualTime _time = new();
-    private Peer _a = null!, _b = null!;
+    private Peer _a = null!;
+    private Peer _b = null!;
 
     public override async ValueTask InitializeAsync()
     {
@@ -25,7 +26,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
     [Fact]
     public async Task Upgrade_canceled_while_its_reply_is_in_flight_keeps_the_read_lease()
     {
-        var reader = await ReadAsync(_b);
+        var reader = await AcquireReaderAsync(_b);
         using var cancellation = new CancellationTokenSource();
         _b.Network.HoldReplies();
         var upgrading = reader.TryUpgradeAsync(TimeSpan.Zero, cancellation.Token).AsTask();
@@ -41,7 +42,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
     [Fact]
     public async Task Upgrade_canceled_while_its_handoff_is_in_flight_keeps_the_full_read_lease()
     {
-        var reader = await ReadAsync(_b);
+        var reader = await AcquireReaderAsync(_b);
         using var cancellation = new CancellationTokenSource();
         var upgrading = await HandOffWithoutMessageAsync(reader, cancellation.Token);
 
@@ -58,7 +59,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
     [Fact]
     public async Task Upgrade_that_times_out_while_its_handoff_is_in_flight_keeps_the_read_lease()
     {
-        var reader = await ReadAsync(_b);
+        var reader = await AcquireReaderAsync(_b);
         var upgrading = await HandOffWithoutMessageAsync(reader, CancellationToken.None, wait: TimeSpan.FromMilliseconds(200));
 
         _time.Advance(TimeSpan.FromMilliseconds(220));
@@ -72,7 +73,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
     [Fact]
     public async Task Upgrade_succeeds_when_its_handoff_message_is_delayed_past_the_window_and_a_renewal()
     {
-        var reader = await ReadAsync(_b);
+        var reader = await AcquireReaderAsync(_b);
         var upgrading = await HandOffWithoutMessageAsync(reader, CancellationToken.None);
 
         // This triggers the reader's renewal, which finds that the upgrade has replaced the reader.
@@ -89,7 +90,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
     [Fact]
     public async Task Releasing_a_reader_while_its_upgrade_handoff_is_in_flight_releases_both()
     {
-        var reader = await ReadAsync(_b);
+        var reader = await AcquireReaderAsync(_b);
         var upgrading = await HandOffWithoutMessageAsync(reader, CancellationToken.None);
 
         var released = reader.ReleaseAsync().AsTask();
@@ -99,16 +100,16 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         await Should.ThrowAsync<LockLostException>(() => upgrading.WithTestTimeout());
         (await released.WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
-        await using var next = await _a.Locks.WriteLock("catalog").AcquireAsync(Long).WithTestTimeout();
+        await using var next = await _a.Locks.WriteLock("catalog").AcquireAsync(LongWait).WithTestTimeout();
     }
 
-    private static async Task<ILockLease> ReadAsync(Peer peer) => await peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+    private static async Task<ILockLease> AcquireReaderAsync(Peer peer) => await peer.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
     /// <summary>Hands off the lock to B's upgrade by releasing A's reader, while holding back the message to B.</summary>
     private async Task<Task<ILockLease?>> HandOffWithoutMessageAsync(ILockLease reader, CancellationToken cancellation, TimeSpan? wait = null)
     {
-        var other = await ReadAsync(_a);
-        var upgrading = reader.TryUpgradeAsync(wait ?? Long, cancellation).AsTask();
+        var other = await AcquireReaderAsync(_a);
+        var upgrading = reader.TryUpgradeAsync(wait ?? LongWait, cancellation).AsTask();
         await _b.UntilJoinedAsync(kind: "write");
         _b.Network.HoldReplies();
         await other.DisposeAsync();
@@ -119,7 +120,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
     private async Task ShouldStillHoldReadLockAsync(ILockLease reader)
     {
         await Server.UntilHeldAsAsync(Key, reader.LeaseId);
-        await using (await ReadAsync(_b))
+        await using (await AcquireReaderAsync(_b))
         {
             // After this round trip, everything that was in flight to B has arrived.
         }
@@ -127,7 +128,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         reader.ThrowIfLost();
         (await Server.HoldersAsync(Key)).ShouldBe([reader.LeaseId]);
         (await _a.Locks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
-        await (await ReadAsync(_a)).DisposeAsync();
+        await (await AcquireReaderAsync(_a)).DisposeAsync();
         (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }

@@ -25,11 +25,15 @@ public sealed class LateVoteTests
             await server.CliAsync("CONFIG", "SET", "slowlog-log-slower-than", "0");
         }
 
-        (await five.Open(options => options.OperationDeadline = TimeSpan.FromMinutes(1)).Mutex("job").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        var locks = five.Open(options => options.OperationDeadline = TimeSpan.FromMinutes(1));
+        (await locks.Mutex("job").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 
         var logs = await Task.WhenAll(five.Servers.Select(server => server.CliAsync("SLOWLOG", "GET", "128")));
-        var ids = logs.SelectMany(log => log.Items).Select(entry => entry.Items[3].Texts.ToArray())
-            .Where(command => command[0] == "EVALSHA" && command.Contains(Key)).Select(command => command[^1]);
+        var ids = logs
+            .SelectMany(log => log.Items)
+            .Select(entry => entry.Items[3].Texts.ToArray()) // The fourth field of a slow log entry is the command with its arguments.
+            .Where(command => command[0] == "EVALSHA" && command.Contains(Key))
+            .Select(command => command[^1]);
         ids.Distinct().Count().ShouldBe(10);
     }
 

@@ -6,7 +6,7 @@ namespace RedisLocking.Tests.Quorum;
 [Tier.System]
 public sealed class QuorumTests
 {
-    private static readonly TimeSpan Long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task Quorum_mutex_is_exclusive_and_its_tokens_increase()
@@ -17,7 +17,8 @@ public sealed class QuorumTests
         var last = default(FencingToken);
         for (var round = 0; round < 20; round++)
         {
-            var (holder, other) = round % 2 == 0 ? (first, second) : (second, first);
+            var holder = round % 2 == 0 ? first : second;
+            var other = round % 2 == 0 ? second : first;
             var lease = await holder.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
             (await other.Mutex("order:42").TryAcquireAsync(TimeSpan.Zero).WithTestTimeout()).ShouldBeNull();
@@ -32,8 +33,8 @@ public sealed class QuorumTests
     {
         await using var servers = await FiveServers.StartAsync();
         var lease = await servers.Open().Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = servers.Open().Mutex("order:42").AcquireAsync(Long).AsTask();
-        await Eventually.BecomesTrueAsync(() => IsWaitedForAsync(servers, "locks:{order:42}:queue"), "it waits");
+        var waiting = servers.Open().Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        await Eventually.BecomesTrueAsync(() => HasQueueAsync(servers, "locks:{order:42}:queue"), "the waiter is queued");
 
         await lease.ReleaseAsync().WithTestTimeout();
 
@@ -50,18 +51,18 @@ public sealed class QuorumTests
         var waiter = Open(2);
         await staging.InitializeAsync();
         await production.InitializeAsync();
-        var staged = await staging.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var real = await production.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waitingThere = Open(1).Mutex("order:42").AcquireAsync(Long).AsTask();
-        var waiting = waiter.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var stagingLease = await staging.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var productionLease = await production.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var stagingWaiter = Open(1).Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        var waiting = waiter.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Task.Delay(TimeSpan.FromSeconds(1));
 
-        await staged.ReleaseAsync().WithTestTimeout();
-        await (await waitingThere.WithTestTimeout()).DisposeAsync();
+        await stagingLease.ReleaseAsync().WithTestTimeout();
+        await (await stagingWaiter.WithTestTimeout()).DisposeAsync();
         waiting.IsCompleted.ShouldBeFalse();
-        real.ThrowIfLost();
+        productionLease.ThrowIfLost();
 
-        await real.ReleaseAsync().WithTestTimeout();
+        await productionLease.ReleaseAsync().WithTestTimeout();
         await using var next = await waiting.WithTestTimeout();
 
         RedisQuorumLockProvider Open(int database) =>
@@ -74,11 +75,12 @@ public sealed class QuorumTests
         await using var servers = await FiveServers.StartAsync();
         var processes = Enumerable.Range(0, 5).Select(_ => servers.Open()).ToArray();
         foreach (var process in processes)
-            await (await process.Mutex("warm-up").AcquireAsync(Long).WithTestTimeout()).DisposeAsync();
+            await (await process.Mutex("warm-up").AcquireAsync(LongWait).WithTestTimeout()).DisposeAsync();
 
         for (var round = 0; round < 20; round++)
         {
-            var leases = await Task.WhenAll(processes.Select(process => process.Mutex($"user:{round}").TryAcquireAsync(TimeSpan.Zero).AsTask())).WithTestTimeout();
+            var leases = await Task.WhenAll(
+                processes.Select(process => process.Mutex($"user:{round}").TryAcquireAsync(TimeSpan.Zero).AsTask())).WithTestTimeout();
 
             var winner = leases.OfType<ILockLease>().ShouldHaveSingleItem();
             await winner.DisposeAsync();
@@ -95,7 +97,7 @@ public sealed class QuorumTests
         await servers.Servers[3].KillAsync();
 
         var lease = await first.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromSeconds(5) }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = second.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = second.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Task.Delay(TimeSpan.FromSeconds(7));
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -122,7 +124,11 @@ public sealed class QuorumTests
     public async Task Server_that_restarts_empty_does_not_vote_until_the_hold_off_expires()
     {
         await using var servers = await FiveServers.StartAsync();
-        var locks = servers.Open(options => (options.RestartHoldOff, options.Ttl) = (TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(5)));
+        var locks = servers.Open(options =>
+        {
+            options.RestartHoldOff = TimeSpan.FromSeconds(5);
+            options.Ttl = TimeSpan.FromSeconds(5);
+        });
         await using var before = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await servers.Servers[1].KillAsync();
         await servers.Servers[1].RestartAsync();
@@ -131,7 +137,7 @@ public sealed class QuorumTests
         (await servers.Servers[1].KeysAsync()).ShouldNotContain("locks:{order:43}");
         await lease.DisposeAsync();
 
-        await Eventually.BecomesTrueAsync(async () => (await servers.Servers[1].KeysAsync()).Contains("locks:token:member"), "it is a member again");
+        await Eventually.BecomesTrueAsync(async () => (await servers.Servers[1].KeysAsync()).Contains("locks:token:member"), "the server is a member again");
         await using var after = await locks.Mutex("order:44").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         after.FencingToken.ShouldBeGreaterThan(before.FencingToken);
     }
@@ -153,7 +159,7 @@ public sealed class QuorumTests
     }
 
     // Check all servers, because a server that didn't vote for the holder has no lock to queue for.
-    private static async Task<bool> IsWaitedForAsync(FiveServers servers, string key)
+    private static async Task<bool> HasQueueAsync(FiveServers servers, string key)
     {
         foreach (var server in servers.Servers)
         {

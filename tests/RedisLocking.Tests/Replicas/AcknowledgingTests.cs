@@ -11,7 +11,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
 {
     private const string Key = "locks:{order:42}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     private PrimaryWithReplicas _servers = null!;
     private TcpProxy _network = null!;
@@ -43,11 +43,11 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     public async Task Cancellation_during_acknowledgment_releases_the_lock()
     {
         using var cancellation = new CancellationTokenSource();
-        var cancelled = await StartUnacknowledgedAcquireAsync(Long, cancellationToken: cancellation.Token);
+        var canceled = await StartUnacknowledgedAcquireAsync(LongWait, cancellationToken: cancellation.Token);
 
         await cancellation.CancelAsync();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => cancelled.WithTestTimeout());
+        await Should.ThrowAsync<OperationCanceledException>(() => canceled.WithTestTimeout());
         _network.PassReplies();
         await _servers.UntilNoLockIsLeftAsync();
     }
@@ -56,11 +56,11 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     public async Task Cancellation_during_acknowledgment_leaves_the_lock_to_the_next_local_waiter()
     {
         using var cancellation = new CancellationTokenSource();
-        var cancelled = await StartUnacknowledgedAcquireAsync(Long, cancellationToken: cancellation.Token);
-        var next = _locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var canceled = await StartUnacknowledgedAcquireAsync(LongWait, cancellationToken: cancellation.Token);
+        var next = _locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
 
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => cancelled.WithTestTimeout());
+        await Should.ThrowAsync<OperationCanceledException>(() => canceled.WithTestTimeout());
         next.IsCompleted.ShouldBeFalse();
         _network.PassReplies();
 
@@ -82,7 +82,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     [Fact]
     public async Task TryAcquire_during_acknowledgment_gets_a_conflict_when_the_acknowledgment_succeeds()
     {
-        var first = await StartUnacknowledgedAcquireAsync(Long);
+        var first = await StartUnacknowledgedAcquireAsync(LongWait);
         var second = _locks.Mutex("order:42").TryAcquireAsync().AsTask();
         second.IsCompleted.ShouldBeFalse();
 
@@ -98,7 +98,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         await using var locks = Open(_network.Endpoint, replicaTimeout: TimeSpan.FromSeconds(1));
         await (await locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
         _servers.Replicas[0].Pause();
-        var first = await StartUnacknowledgedAcquireAsync(Long, locks: locks);
+        var first = await StartUnacknowledgedAcquireAsync(LongWait, locks: locks);
         var second = locks.Mutex("order:42").TryAcquireAsync().AsTask();
 
         _network.PassReplies();
@@ -111,7 +111,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     [Fact]
     public async Task Closing_the_provider_during_acknowledgment_fails_the_waiter_and_releases_the_lock()
     {
-        var waiting = await StartUnacknowledgedAcquireAsync(Long);
+        var waiting = await StartUnacknowledgedAcquireAsync(LongWait);
 
         var closing = _locks.DisposeAsync().AsTask();
 
@@ -125,7 +125,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     public async Task Acquire_fails_when_the_TTL_expires_during_acknowledgment()
     {
         var waiting = await StartUnacknowledgedAcquireAsync(TimeSpan.Zero, ttl: TimeSpan.FromSeconds(2));
-        await Eventually.BecomesTrueAsync(async () => (await _servers.Primary.CliAsync("EXISTS", Key)).Number == 0, "its time is over");
+        await Eventually.BecomesTrueAsync(async () => (await _servers.Primary.CliAsync("EXISTS", Key)).Number == 0, "the lock has expired");
 
         _network.PassReplies();
 
@@ -135,8 +135,8 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     [Fact]
     public async Task Waiting_caller_retries_when_the_TTL_expires_during_acknowledgment()
     {
-        var waiting = await StartUnacknowledgedAcquireAsync(Long, ttl: TimeSpan.FromSeconds(2));
-        await Eventually.BecomesTrueAsync(async () => (await _servers.Primary.CliAsync("EXISTS", Key)).Number == 0, "its time is over");
+        var waiting = await StartUnacknowledgedAcquireAsync(LongWait, ttl: TimeSpan.FromSeconds(2));
+        await Eventually.BecomesTrueAsync(async () => (await _servers.Primary.CliAsync("EXISTS", Key)).Number == 0, "the lock has expired");
         var first = (await _servers.Primary.CliAsync("GET", "locks:token")).Number;
 
         _network.PassReplies();
@@ -200,13 +200,13 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         _network.HoldReplies();
         var before = _network.ScriptCalls;
         var acquiring = (locks ?? _locks).Mutex("order:42", new LeaseOptions { Ttl = ttl }).AcquireAsync(wait, cancellationToken).AsTask();
-        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls > before, "the acknowledgement was requested");
+        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls > before, "the acknowledgment was requested");
         return acquiring;
     }
 
-    private RedisLockProvider Open(string acknowledging, TimeSpan? deadline = null, TimeSpan? replicaTimeout = null) => new(_connection, new RedisLockOptions
+    private RedisLockProvider Open(string connectionString, TimeSpan? deadline = null, TimeSpan? replicaTimeout = null) => new(_connection, new RedisLockOptions
     {
-        ConnectionString = acknowledging,
+        ConnectionString = connectionString,
         ReplicaAcks = 2,
         ReplicaTimeout = replicaTimeout ?? TimeSpan.FromSeconds(3),
         OperationDeadline = deadline ?? TestTimeouts.ServerCall,

@@ -4,7 +4,8 @@ namespace RedisLocking.Tests.Replicas;
 
 /// <summary>Tests <c>ReplicaAcks</c> and <c>RestartHoldOff</c> in a Cluster, where the primary depends on the lock.</summary>
 [Tier.System]
-public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.TolerantCluster fixture) : IClassFixture<ClusterFailoverOptionsTests.TolerantCluster>
+public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.TolerantCluster fixture)
+    : IClassFixture<ClusterFailoverOptionsTests.TolerantCluster>
 {
     // These names map to slots 3300, 7365, and 15495, one on each primary.
     private static readonly string[] Names = ["b", "c", "a"];
@@ -22,24 +23,27 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
             Enumerable.Range(0, 60).Select(number => SeparateAsyncFlow.RunAsync(() => locks.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())));
 
         foreach (var lease in leases)
-            (await ValueOnReplicaAsync(lease.Name.Value)).ShouldBe(lease.LeaseId);
+            (await GetReplicaValueAsync(lease.Name.Value)).ShouldBe(lease.LeaseId);
     }
 
     [Fact]
     public async Task Paused_replica_blocks_acquisitions_only_on_its_own_primary()
     {
-        await using var impatient = OpenWithReplicaAcks(TimeSpan.FromMilliseconds(100));
-        await using var patient = OpenWithReplicaAcks(TimeSpan.FromSeconds(5));
-        await AcquireAndReleaseAsync(patient, Names);
-        await Eventually.BecomesTrueAsync(() => IsGrantedAsync(impatient, Names[0]), "the clients are connected");
-        var replica = await Cluster.GetReplicaAsync(await PrimaryOfAsync(Names[0]));
+        await using var shortTimeout = OpenWithReplicaAcks(TimeSpan.FromMilliseconds(100));
+        await using var longTimeout = OpenWithReplicaAcks(TimeSpan.FromSeconds(5));
+        await AcquireAndReleaseAsync(longTimeout, Names);
+        await Eventually.BecomesTrueAsync(() => CanAcquireAsync(shortTimeout, Names[0]), "the clients are connected");
+        var replica = await Cluster.GetReplicaAsync(await GetPrimaryAsync(Names[0]));
         replica.Pause();
         try
         {
             // A WAIT without a key could reach any node.
             for (var attempt = 0; attempt < 6; attempt++)
-                (await Should.ThrowAsync<LockUnavailableException>(() => AcquireAndReleaseAsync(impatient, Names[0]))).Message.ShouldContain("only 0 of 1 replicas");
-            await AcquireAndReleaseAsync(patient, Names[1..]);
+            {
+                var failure = await Should.ThrowAsync<LockUnavailableException>(() => AcquireAndReleaseAsync(shortTimeout, Names[0]));
+                failure.Message.ShouldContain("only 0 of 1 replicas");
+            }
+            await AcquireAndReleaseAsync(longTimeout, Names[1..]);
         }
         finally
         {
@@ -54,14 +58,17 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
         await using var locks = OpenWithReplicaAcks(TimeSpan.FromSeconds(5));
         await AcquireAndReleaseAsync(locks, [.. Names, Moved]);
 
-        await SwitchOverAsync(await PrimaryOfAsync(Names[0]));
-        var from = await PrimaryOfAsync(Moved);
-        await Cluster.MigrateSlotAsync(await Cluster.GetSlotAsync(Moved), await PrimaryOfAsync(from == await PrimaryOfAsync(Names[1]) ? Names[2] : Names[1]));
+        await SwitchOverAsync(await GetPrimaryAsync(Names[0]));
+        var source = await GetPrimaryAsync(Moved);
+        var slot = await Cluster.GetSlotAsync(Moved);
+        var isOnSecondPrimary = source == await GetPrimaryAsync(Names[1]);
+        var target = await GetPrimaryAsync(isOnSecondPrimary ? Names[2] : Names[1]);
+        await Cluster.MigrateSlotAsync(slot, target);
 
         foreach (var name in (string[])[Names[0], Moved])
         {
             await using var lease = await locks.Mutex(name).AcquireAsync(TimeSpan.FromSeconds(30)).WithTestTimeout();
-            (await ValueOnReplicaAsync(name)).ShouldBe(lease.LeaseId);
+            (await GetReplicaValueAsync(name)).ShouldBe(lease.LeaseId);
         }
     }
 
@@ -71,7 +78,7 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
         await using var locks = Open(options => options.RestartHoldOff = TimeSpan.FromMinutes(10));
         await locks.InitializeAsync();
         await AcquireAndReleaseAsync(locks, Names);
-        var promoted = await SwitchOverAsync(await PrimaryOfAsync(Names[0]));
+        var promoted = await SwitchOverAsync(await GetPrimaryAsync(Names[0]));
 
         (await Should.ThrowAsync<LockUnavailableException>(() => AcquireAndReleaseAsync(locks, Names[0]))).Message.ShouldContain("grants nothing for another");
         await AcquireAndReleaseAsync(locks, Names[1..]);
@@ -80,12 +87,13 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
         await Eventually.BecomesTrueAsync(
             async () => (await promoted.CliAsync("KEYS", $"{_prefix}:token:*:held-off")).Items.Count >= (RedisCluster.Slots / 3) - 1,
             "all slots of the node are held off");
-        var mark = (await promoted.CliAsync("KEYS", $"{_prefix}:token:*:held-off")).Texts[0]!;
-        await promoted.CliAsync("SET", mark, (await promoted.CliAsync("GET", mark)).Text!.Split('/')[0] + "/0");
-        await AcquireAndReleaseAsync(locks, mark.Split('{', '}')[1]);
+        var markerKey = (await promoted.CliAsync("KEYS", $"{_prefix}:token:*:held-off")).Texts[0]!;
+        var marker = (await promoted.CliAsync("GET", markerKey)).Text!;
+        await promoted.CliAsync("SET", markerKey, marker.Split('/')[0] + "/0");
+        await AcquireAndReleaseAsync(locks, markerKey.Split('{', '}')[1]);
     }
 
-    private async Task<RedisServer> PrimaryOfAsync(string name) => await Cluster.GetPrimaryAsync(await Cluster.GetSlotAsync(name));
+    private async Task<RedisServer> GetPrimaryAsync(string name) => await Cluster.GetPrimaryAsync(await Cluster.GetSlotAsync(name));
 
     private async Task<RedisServer> SwitchOverAsync(RedisServer primary)
     {
@@ -95,9 +103,9 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
         return promoted;
     }
 
-    private async Task<string?> ValueOnReplicaAsync(string name)
+    private async Task<string?> GetReplicaValueAsync(string name)
     {
-        await using var replica = await (await Cluster.GetReplicaAsync(await PrimaryOfAsync(name))).ConnectAsync();
+        await using var replica = await (await Cluster.GetReplicaAsync(await GetPrimaryAsync(name))).ConnectAsync();
         await replica.SendAsync("READONLY");
         return (await replica.SendAsync("GET", $"{_prefix}:{{{name}}}")).Text;
     }
@@ -108,10 +116,14 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
             await (await locks.Mutex(name).AcquireAsync(TimeSpan.FromSeconds(30)).WithTestTimeout()).DisposeAsync();
     }
 
-    private static Task<bool> IsGrantedAsync(RedisLockProvider locks, string name) =>
+    private static Task<bool> CanAcquireAsync(RedisLockProvider locks, string name) =>
         AcquireAndReleaseAsync(locks, name).ContinueWith(granted => granted.Exception is null, TaskScheduler.Default);
 
-    private RedisLockProvider OpenWithReplicaAcks(TimeSpan replicaTimeout) => Open(options => (options.ReplicaAcks, options.ReplicaTimeout) = (1, replicaTimeout));
+    private RedisLockProvider OpenWithReplicaAcks(TimeSpan replicaTimeout) => Open(options =>
+    {
+        options.ReplicaAcks = 1;
+        options.ReplicaTimeout = replicaTimeout;
+    });
 
     private RedisLockProvider Open(Action<RedisLockOptions> configure)
     {

@@ -39,8 +39,9 @@ internal sealed class PrimaryWithReplicas : IAsyncDisposable
     public async Task<int> CallsAsync(string command)
     {
         var statistics = RedisInfo.Fields(await Primary.CliAsync("INFO", "commandstats"));
-        return statistics.TryGetValue($"cmdstat_{command}", out var counts)
-            ? int.Parse(counts.Split(',')[0]["calls=".Length..], CultureInfo.InvariantCulture) : 0;
+        if (!statistics.TryGetValue($"cmdstat_{command}", out var counts))
+            return 0;
+        return int.Parse(counts.Split(',')[0]["calls=".Length..], CultureInfo.InvariantCulture);
     }
 
     /// <summary>Waits until no lock is held, waited for, or being released.</summary>
@@ -67,10 +68,16 @@ internal sealed class PrimaryWithReplicas : IAsyncDisposable
     private async Task StartServersAsync()
     {
         string[] common = ["--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1"];
-        _servers.Add(await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = common }));
-        for (var replica = 0; replica < 2; replica++)
-            _servers.Add(await RedisServer.StartAsync(
-                new RedisServerOptions { ExtraArguments = [.. common, "--replicaof", "127.0.0.1", Primary.Port.ToString(CultureInfo.InvariantCulture)] }));
+        var primary = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = common });
+        _servers.Add(primary);
+
+        string[] replicaArguments = [.. common, "--replicaof", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture)];
+        for (var index = 0; index < 2; index++)
+        {
+            var replica = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = replicaArguments });
+            _servers.Add(replica);
+        }
+
         await UntilReplicasFollowAsync();
     }
 }

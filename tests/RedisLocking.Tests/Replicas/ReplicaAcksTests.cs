@@ -8,7 +8,7 @@ namespace RedisLocking.Tests.Replicas;
 [Tier.System]
 public sealed class ReplicaAcksTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(5);
 
     private PrimaryWithReplicas _servers = null!;
     private RedisLockProvider _locks = null!;
@@ -42,13 +42,21 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     {
         await using var locks = OpenWithReplicaTimeout(milliseconds: 500);
         var waits = 0;
-        var call = locks.Job("report", new() { Lease = new() { Ttl = Long } }).RunOnceAsync(DateTimeOffset.UnixEpoch.AddSeconds(7), async (_, _) =>
+        var call = locks.Job("report", new() { Lease = new() { Ttl = LongDuration } }).RunOnceAsync(DateTimeOffset.UnixEpoch.AddSeconds(7), async (_, _) =>
         {
             _servers.Replicas[1].Pause();
             Volatile.Write(ref waits, await _servers.CallsAsync("wait"));
         });
         await Eventually.BecomesTrueAsync(
-            async () => call.IsCompleted || (Volatile.Read(ref waits) is > 0 and var before && await _servers.CallsAsync("wait") >= before + 2),
+            async () =>
+            {
+                if (call.IsCompleted)
+                    return true;
+                var before = Volatile.Read(ref waits);
+                if (before <= 0)
+                    return false;
+                return await _servers.CallsAsync("wait") >= before + 2;
+            },
             "the acknowledgment is retried");
         call.IsCompleted.ShouldBeFalse();
 
@@ -62,17 +70,18 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     public async Task Every_kind_of_lock_can_be_acquired_waited_for_and_released_with_ReplicaAcks()
     {
         await using var another = _servers.Open(replicaAcks: 1);
-        foreach (var (here, there) in (IEnumerable<(IDistributedLock, IDistributedLock)>)
+        (IDistributedLock Here, IDistributedLock There)[] conflicts =
         [
             (_locks.Mutex("a"), another.Mutex("a")),
             (_locks.ReadLock("b"), another.WriteLock("b")),
             (_locks.Semaphore("c", 1), another.Semaphore("c", 1)),
             (_locks.AllOf("d", "e", "f"), another.AllOf("d", "e", "f")),
-        ])
+        ];
+        foreach (var (here, there) in conflicts)
         {
             var first = await here.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
             (await there.TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
-            var waiting = there.AcquireAsync(Long).AsTask();
+            var waiting = there.AcquireAsync(LongDuration).AsTask();
             (await first.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
             var second = await waiting.WithTestTimeout();
@@ -108,10 +117,10 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
         await using var next = Providers.Open(_servers.Primary);
         var holder = await holding.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await using var shortTimeout = OpenWithReplicaTimeout(milliseconds: 50); // Fail quickly, because the handoff window is short.
-        var waiting = shortTimeout.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await _servers.Primary.UntilQueuedAsync("locks:{order:42}", 1);
-        var behind = next.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await _servers.Primary.UntilQueuedAsync("locks:{order:42}", 2);
+        var waiting = shortTimeout.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
+        await _servers.Primary.UntilQueuedAsync("locks:{order:42}", entries: 1);
+        var behind = next.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
+        await _servers.Primary.UntilQueuedAsync("locks:{order:42}", entries: 2);
         _servers.Replicas[0].Pause();
 
         await holder.ReleaseAsync().WithTestTimeout();
@@ -133,7 +142,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
 
         reader.ThrowIfLost();
         await using var other = Providers.Open(_servers.Primary);
-        await using (await other.ReadLock("catalog").AcquireAsync(Long).WithTestTimeout())
+        await using (await other.ReadLock("catalog").AcquireAsync(LongDuration).WithTestTimeout())
         {
         }
 
@@ -145,11 +154,16 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     public async Task Unacknowledged_detach_returns_no_handle()
     {
         await using var locks = _servers.Open(
-            replicaAcks: 2, options => (options.ReplicaTimeout, options.OperationDeadline) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3)));
-        var lease = await locks.Mutex("order:42").AcquireAsync(Long).WithTestTimeout();
+            replicaAcks: 2,
+            options =>
+            {
+                options.ReplicaTimeout = TimeSpan.FromSeconds(1);
+                options.OperationDeadline = TimeSpan.FromSeconds(3);
+            });
+        var lease = await locks.Mutex("order:42").AcquireAsync(LongDuration).WithTestTimeout();
         _servers.Replicas[0].Pause();
 
-        await Should.ThrowAsync<LockUnavailableException>(() => lease.DetachAsync(Long).WithTestTimeout());
+        await Should.ThrowAsync<LockUnavailableException>(() => lease.DetachAsync(LongDuration).WithTestTimeout());
 
         await _servers.UntilNoLockIsLeftAsync();
     }
@@ -157,18 +171,18 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     [Fact]
     public async Task Concurrent_acquisitions_share_WAIT_commands()
     {
-        const int workers = 64, each = 20;
+        const int workers = 64, roundsPerWorker = 20;
         await using (await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
         {
         }
 
         await Task.WhenAll(Enumerable.Range(0, workers).Select(async worker =>
         {
-            for (var turn = 0; turn < each; turn++)
+            for (var turn = 0; turn < roundsPerWorker; turn++)
                 await (await _locks.Mutex($"order:{worker}").AcquireAsync(TimeSpan.Zero)).DisposeAsync();
         })).WithTestTimeout();
 
-        (await _servers.CallsAsync("wait")).ShouldBeInRange(1, workers * each / 4);
+        (await _servers.CallsAsync("wait")).ShouldBeInRange(1, workers * roundsPerWorker / 4);
     }
 
     [Fact]
@@ -177,7 +191,9 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
         const int waiters = 100;
         var holder = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var before = await _servers.CallsAsync("wait");
-        var waiting = Enumerable.Range(0, waiters).Select(async _ => await (await _locks.Mutex("order:42").AcquireAsync(Long)).DisposeAsync()).ToArray();
+        var waiting = Enumerable.Range(0, waiters)
+            .Select(async _ => await (await _locks.Mutex("order:42").AcquireAsync(LongDuration)).DisposeAsync())
+            .ToArray();
 
         await holder.DisposeAsync();
 

@@ -10,10 +10,14 @@ namespace RedisLocking.Tests.Scripting;
 [Tier.System]
 public sealed class BatchSchedulerTests : DedicatedRedisTestBase
 {
+    // The number of calls that are sent immediately, before the scheduler starts to batch them.
+    private const int ImmediateCalls = 4;
+
     private readonly ManualTime _time = new();
     private readonly List<Task<ILockLease?>> _acquires = [];
     private Peer _peer = null!;
-    private int _acquiresBefore, _releasesBefore;
+    private int _acquiresBefore;
+    private int _releasesBefore;
 
     public override async ValueTask InitializeAsync()
     {
@@ -26,28 +30,28 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     {
         HoldReplies();
 
-        Acquire(4 + 3);
-        Sizes("acquire").ShouldBe([1, 1, 1, 1]);
-        Acquire(1);
-        Sizes("acquire").ShouldBe([1, 1, 1, 1, 4]);
-        Acquire(7);
-        Sizes("acquire").Length.ShouldBe(5);
-        Acquire(1);
-        Sizes("acquire").ShouldBe([1, 1, 1, 1, 4, 8]);
+        StartAcquires(ImmediateCalls + 3);
+        GetBatchSizes("acquire").ShouldBe([1, 1, 1, 1]);
+        StartAcquires(1);
+        GetBatchSizes("acquire").ShouldBe([1, 1, 1, 1, 4]);
+        StartAcquires(7);
+        GetBatchSizes("acquire").Length.ShouldBe(5);
+        StartAcquires(1);
+        GetBatchSizes("acquire").ShouldBe([1, 1, 1, 1, 4, 8]);
 
-        await UntilGrantedAsync();
+        await CompleteAcquiresAsync();
     }
 
     [Fact]
     public async Task Queued_calls_are_sent_when_a_reply_arrives()
     {
         HoldReplies();
-        Acquire(4 + 2);
-        Sizes("acquire").ShouldBe([1, 1, 1, 1]);
+        StartAcquires(ImmediateCalls + 2);
+        GetBatchSizes("acquire").ShouldBe([1, 1, 1, 1]);
 
-        await UntilGrantedAsync();
+        await CompleteAcquiresAsync();
 
-        Sizes("acquire").ShouldBe([1, 1, 1, 1, 2]);
+        GetBatchSizes("acquire").ShouldBe([1, 1, 1, 1, 2]);
     }
 
     [Fact]
@@ -56,17 +60,17 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
         var first = await _peer.Locks.Mutex("first").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var second = await _peer.Locks.Mutex("second").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         HoldReplies();
-        Acquire(4);
+        StartAcquires(ImmediateCalls);
 
         var releases = new[] { first.ReleaseAsync().AsTask(), second.ReleaseAsync().AsTask() };
         _acquires.Add(_peer.Locks.ReadLock("read").TryAcquireAsync(TimeSpan.Zero).AsTask());
-        Sizes("release").ShouldBeEmpty();
-        Acquire(1);
+        GetBatchSizes("release").ShouldBeEmpty();
+        StartAcquires(1);
 
-        Sizes("release").ShouldBe([2]);
-        Sizes("acquire").ShouldBe([1, 1, 1, 1, 1, 1], "a mutex and a read lock use different scripts but are dispatched together");
-        await UntilGrantedAsync();
-        (await Task.WhenAll(releases).WithTestTimeout()).ShouldAllBe(ours => ours);
+        GetBatchSizes("release").ShouldBe([2]);
+        GetBatchSizes("acquire").ShouldBe([1, 1, 1, 1, 1, 1], "a mutex and a read lock use different scripts but are dispatched together");
+        await CompleteAcquiresAsync();
+        (await Task.WhenAll(releases).WithTestTimeout()).ShouldAllBe(wasHeld => wasHeld);
     }
 
     [Fact]
@@ -74,13 +78,13 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     {
         var held = await _peer.Locks.Mutex("held").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         HoldReplies();
-        Acquire(4 + 1);
+        StartAcquires(ImmediateCalls + 1);
 
         var release = held.ReleaseAsync().AsTask();
-        Acquire(2);
+        StartAcquires(2);
 
         _peer.Measured.TagsInOrder("redislocking.call.locks")[^2..].ShouldBe(["redislocking.operation=release", "redislocking.operation=acquire"]);
-        await UntilGrantedAsync();
+        await CompleteAcquiresAsync();
         (await release.WithTestTimeout()).ShouldBeTrue();
     }
 
@@ -88,14 +92,14 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     public async Task Call_does_not_wait_for_a_batch_on_a_slow_network()
     {
         HoldReplies();
-        Acquire(4 + 1);
-        Sizes("acquire").Length.ShouldBe(4);
+        StartAcquires(ImmediateCalls + 1);
+        GetBatchSizes("acquire").Length.ShouldBe(ImmediateCalls);
 
         _time.Advance(TimeSpan.FromMicroseconds(250));
-        Acquire(1);
+        StartAcquires(1);
 
-        Sizes("acquire").ShouldBe([1, 1, 1, 1, 2]);
-        await UntilGrantedAsync();
+        GetBatchSizes("acquire").ShouldBe([1, 1, 1, 1, 2]);
+        await CompleteAcquiresAsync();
     }
 
     [Fact]
@@ -104,12 +108,12 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
         HoldReplies();
         for (var call = 0; call < 20; call++)
         {
-            Acquire(1);
+            StartAcquires(1);
             _time.Advance(TimeSpan.FromMilliseconds(1));
         }
 
-        Sizes("acquire").ShouldBe(Enumerable.Repeat(1.0, 8));
-        await UntilGrantedAsync();
+        GetBatchSizes("acquire").ShouldBe(Enumerable.Repeat(1.0, 8));
+        await CompleteAcquiresAsync();
     }
 
     [Fact]
@@ -117,28 +121,28 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     {
         HoldReplies();
 
-        for (var call = 0; call < 4 + 4; call++)
+        for (var call = 0; call < ImmediateCalls + 4; call++)
             _acquires.Add(_peer.Locks.Mutex($"n{call}", new LeaseOptions { Ttl = TimeSpan.FromMinutes(1 + call) }).TryAcquireAsync(TimeSpan.Zero).AsTask());
 
-        Sizes("acquire").ShouldBe(Enumerable.Repeat(1.0, 8));
-        await UntilGrantedAsync();
+        GetBatchSizes("acquire").ShouldBe(Enumerable.Repeat(1.0, 8));
+        await CompleteAcquiresAsync();
     }
 
     private void HoldReplies()
     {
-        _acquiresBefore = AllSizes("acquire").Length;
-        _releasesBefore = AllSizes("release").Length;
+        _acquiresBefore = GetAllBatchSizes("acquire").Length;
+        _releasesBefore = GetAllBatchSizes("release").Length;
         _peer.Network.HoldReplies();
     }
 
     /// <summary>Starts acquiring the specified number of free locks, each with a distinct name.</summary>
-    private void Acquire(int locks)
+    private void StartAcquires(int locks)
     {
-        for (var more = 0; more < locks; more++)
+        for (var index = 0; index < locks; index++)
             _acquires.Add(_peer.Locks.Mutex($"n{_acquires.Count}").TryAcquireAsync(TimeSpan.Zero).AsTask());
     }
 
-    private async Task UntilGrantedAsync()
+    private async Task CompleteAcquiresAsync()
     {
         _peer.Network.PassReplies();
         var leases = await Task.WhenAll(_acquires).WithTestTimeout();
@@ -147,7 +151,11 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
     }
 
     /// <summary>Returns the number of locks in each call that was sent since replies were held back, in order.</summary>
-    private double[] Sizes(string operation) => AllSizes(operation)[(operation == "acquire" ? _acquiresBefore : _releasesBefore)..];
+    private double[] GetBatchSizes(string operation)
+    {
+        var skipped = operation == "acquire" ? _acquiresBefore : _releasesBefore;
+        return GetAllBatchSizes(operation)[skipped..];
+    }
 
-    private double[] AllSizes(string operation) => _peer.Measured.Values("redislocking.call.locks", $"redislocking.operation={operation}");
+    private double[] GetAllBatchSizes(string operation) => _peer.Measured.Values("redislocking.call.locks", $"redislocking.operation={operation}");
 }

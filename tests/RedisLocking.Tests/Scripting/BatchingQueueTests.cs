@@ -1,5 +1,5 @@
-using RedisLocking.TestSupport;
 using RedisLocking.Tests.Waiting;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Scripting;
 
@@ -37,8 +37,8 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         var releases = leases.Select(lease => lease!.ReleaseAsync().AsTask()).ToArray();
         _peer.Network.PassReplies();
 
-        (await Task.WhenAll(releases).WithTestTimeout()).ShouldAllBe(ours => ours);
-        LargestCall("release").ShouldBe(64);
+        (await Task.WhenAll(releases).WithTestTimeout()).ShouldAllBe(wasHeld => wasHeld);
+        GetMaxBatchSize("release").ShouldBe(64);
         (_peer.Network.ScriptCalls - before).ShouldBeLessThan(Count / 2);
         (await Server.KeysAsync()).ShouldBe(["locks:token"]);
     }
@@ -46,8 +46,8 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     [Fact]
     public async Task Key_with_foreign_data_fails_only_its_own_call_in_a_batch()
     {
-        await Server.CliAsync("RPUSH", BatchedKey, "somebody's list");
-        await Server.CliAsync("SET", "locks:{n70}", "somebody's text");
+        await Server.CliAsync("RPUSH", BatchedKey, "foreign list");
+        await Server.CliAsync("SET", "locks:{n70}", "foreign text");
 
         var acquires = await StartBatchedAcquiresAsync();
 
@@ -79,7 +79,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     public async Task Acquire_that_is_canceled_in_flight_is_released_without_affecting_its_batch()
     {
         using var cancellation = new CancellationTokenSource();
-        var acquires = await StartBatchedAcquiresAsync(cancelled: (BatchedIndex, cancellation.Token), run: async () =>
+        var acquires = await StartBatchedAcquiresAsync(canceled: (BatchedIndex, cancellation.Token), run: async () =>
         {
             await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()).Contains(BatchedKey), "the call has run");
             await cancellation.CancelAsync();
@@ -89,7 +89,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         var leases = await Task.WhenAll(acquires.Where((_, index) => index != BatchedIndex)).WithTestTimeout();
         leases.ShouldAllBe(lease => lease != null);
         await Eventually.BecomesTrueAsync(async () => !(await Server.KeysAsync()).Contains(BatchedKey), "the canceled acquire was released");
-        await Eventually.BecomesTrueAsync(() => _peer.Locks.SweepCount == 0, "nothing is swept");
+        await Eventually.BecomesTrueAsync(() => _peer.Locks.SweepCount == 0, "no sweep is pending");
         foreach (var lease in leases)
             lease!.ThrowIfLost();
         await ReleaseAsync(leases);
@@ -100,13 +100,13 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     {
         var leases = await Task.WhenAll(await StartBatchedAcquiresAsync()).WithTestTimeout();
         await Server.CliAsync("APPEND", BatchedKey, "+");
-        await Server.CliAsync("SET", BatchedKey + ":queue", "somebody's text");
+        await Server.CliAsync("SET", BatchedKey + ":queue", "foreign text");
 
         _peer.Network.HoldReplies();
         var releases = leases.Select(lease => lease!.ReleaseAsync().AsTask()).ToArray();
         _peer.Network.PassReplies();
 
-        (await Task.WhenAll(releases).WithTestTimeout()).ShouldAllBe(ours => ours);
+        (await Task.WhenAll(releases).WithTestTimeout()).ShouldAllBe(wasHeld => wasHeld);
         (await Server.KeysAsync()).ShouldBe(["locks:token", BatchedKey + ":queue"]);
     }
 
@@ -131,17 +131,21 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     /// Starts acquiring n0, n1, and so on while replies are held back. The first few calls are sent immediately, and the others are batched when the
     /// first reply arrives. The reply to that batch is held back until <paramref name="run"/> completes.
     /// </summary>
-    private async Task<Task<ILockLease?>[]> StartBatchedAcquiresAsync((int Index, CancellationToken Token)? cancelled = null, Func<Task>? run = null)
+    private async Task<Task<ILockLease?>[]> StartBatchedAcquiresAsync((int Index, CancellationToken Token)? canceled = null, Func<Task>? run = null)
     {
         _peer.Network.HoldReplies();
         var acquires = Enumerable.Range(0, Count)
-            .Select(index => _peer.Locks.Mutex($"n{index}").TryAcquireAsync(cancelled is { } target && target.Index == index ? target.Token : default).AsTask())
+            .Select(index =>
+            {
+                var cancellationToken = canceled is { } target && target.Index == index ? target.Token : CancellationToken.None;
+                return _peer.Locks.Mutex($"n{index}").TryAcquireAsync(cancellationToken).AsTask();
+            })
             .ToArray();
 
         await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()).Contains("locks:{n0}"), "the first call has run");
         _peer.Network.HoldRequests();
         _peer.Network.PassReplies();
-        await Eventually.BecomesTrueAsync(() => LargestCall("acquire") == 64, "64 locks are sent in one call");
+        await Eventually.BecomesTrueAsync(() => GetMaxBatchSize("acquire") == 64, "64 locks are sent in one call");
         _peer.Network.HoldReplies();
         _peer.Network.PassRequests();
         if (run is not null)
@@ -153,5 +157,5 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     private static Task ReleaseAsync(IEnumerable<ILockLease?> leases) =>
         Task.WhenAll(leases.OfType<ILockLease>().Select(lease => lease.DisposeAsync().AsTask())).WithTestTimeout();
 
-    private double LargestCall(string operation) => _peer.Measured.Max("redislocking.call.locks", $"redislocking.operation={operation}");
+    private double GetMaxBatchSize(string operation) => _peer.Measured.Max("redislocking.call.locks", $"redislocking.operation={operation}");
 }

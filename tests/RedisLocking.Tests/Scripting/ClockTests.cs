@@ -41,7 +41,7 @@ public sealed class ClockTests : IAsyncLifetime
     [Fact]
     public async Task Tokens_increase_when_the_counter_is_lost_within_one_clock_tick()
     {
-        const string TakeLoseTake = """
+        const string DeleteCounterBetweenTokens = """
 
             redis.call('SET', KEYS[1], '1')
             local first = next_token(KEYS[1])
@@ -50,7 +50,8 @@ public sealed class ClockTests : IAsyncLifetime
             """;
         await using var connection = await _redis.ConnectAsync();
 
-        (await connection.SendAsync("EVAL", RedisScript.Load("Scripting/token.lua").Text + TakeLoseTake, "1", "locks:token:{0}")).Number.ShouldBePositive();
+        (await connection.SendAsync("EVAL", RedisScript.Load("Scripting/token.lua").Text + DeleteCounterBetweenTokens, "1", "locks:token:{0}"))
+            .Number.ShouldBePositive();
     }
 
     [Fact]
@@ -61,7 +62,8 @@ public sealed class ClockTests : IAsyncLifetime
         var dead = await SeparateAsyncFlow.RunAsync(() => _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).AsTask());
         await dead.DetachAsync(TimeSpan.FromSeconds(1)).WithTestTimeout();
 
-        await using var next = await SeparateAsyncFlow.RunAsync(() => _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask()).WithTestTimeout();
+        await using var next = await SeparateAsyncFlow.RunAsync(
+            () => _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask()).WithTestTimeout();
 
         next.FencingToken.ShouldBeGreaterThan(dead.FencingToken);
         (await SeparateAsyncFlow.RunAsync(() => _locks.Semaphore("smtp", 2).TryAcquireAsync().AsTask())).ShouldBeNull();

@@ -7,48 +7,53 @@ namespace RedisLocking.Tests.Scripting;
 [Tier.Redis]
 public sealed class ExpiryInScriptTests(RedisServerFixture redis)
 {
-    private const string Holder = "v1/host/1/aaa/1", Caller = "v1/host/1/bbb/1", Ttl = "60000";
+    private const string Holder = "v1/host/1/aaa/1";
+    private const string Caller = "v1/host/1/bbb/1";
+    private const string Ttl = "60000";
 
     private readonly string _prefix = Providers.NewPrefix();
 
-    private string Lock => $"{_prefix}:{{order}}";
+    private string LockKey => $"{_prefix}:{{order}}";
 
-    private string Counter => $"{_prefix}:token";
+    private string CounterKey => $"{_prefix}:token";
 
     [Fact]
-    public Task Acquire_script_leaves_a_valid_lock_when_the_key_expires_at_any_step() => ExpireAtEachStepAsync(MutexScripts.All.Acquire.Text, [Counter, Lock], [Ttl, "2", Caller]);
+    public Task Acquire_script_leaves_a_valid_lock_when_the_key_expires_at_any_step() =>
+        ExpireAtEachStepAsync(MutexScripts.All.Acquire.Text, [CounterKey, LockKey], [Ttl, "2", Caller]);
 
     [Fact]
     public Task Poll_script_leaves_a_valid_lock_when_the_key_expires_at_any_step() => ExpireAtEachStepAsync(
-        MutexScripts.All.Poll.Text, [Lock, $"{Lock}:queue", Counter], [Caller, Ttl, "1", "1", Ttl, $"{_prefix}:wake:", Ttl, "0"]);
+        MutexScripts.All.Poll.Text, [LockKey, $"{LockKey}:queue", CounterKey], [Caller, Ttl, "1", "1", Ttl, $"{_prefix}:wake:", Ttl, "0"]);
 
     [Fact]
-    public Task Pin_script_leaves_a_valid_lock_when_the_key_expires_at_any_step() => ExpireAtEachStepAsync(MutexScripts.Pin.Text, [Lock], [Holder, Ttl]);
+    public Task Pin_script_leaves_a_valid_lock_when_the_key_expires_at_any_step() => ExpireAtEachStepAsync(MutexScripts.Pin.Text, [LockKey], [Holder, Ttl]);
 
     private async Task ExpireAtEachStepAsync(string script, string[] keys, string[] arguments)
     {
         for (var step = 1; step <= 20; step++)
         {
-            await redis.Server.CliAsync("DEL", $"{Lock}:queue");
-            await redis.Server.CliAsync("SET", Lock, Holder, "PX", Ttl);
+            await redis.Server.CliAsync("DEL", $"{LockKey}:queue");
+            await redis.Server.CliAsync("SET", LockKey, Holder, "PX", Ttl);
 
-            await redis.Server.CliAsync(["EVAL", ExpiringBefore(step) + script, $"{keys.Length}", .. keys, .. arguments]);
+            await redis.Server.CliAsync(["EVAL", CreateExpiryPrologue(step) + script, $"{keys.Length}", .. keys, .. arguments]);
 
-            if ((await redis.Server.CliAsync("GET", Lock)).Text is { } value)
+            var value = (await redis.Server.CliAsync("GET", LockKey)).Text;
+            if (value is not null)
             {
                 value.TrimEnd('+').ShouldBeOneOf([Holder, Caller], $"Step {step}");
-                (await redis.Server.CliAsync("PTTL", Lock)).Number.ShouldBePositive($"Step {step}");
+                (await redis.Server.CliAsync("PTTL", LockKey)).Number.ShouldBePositive($"Step {step}");
             }
         }
     }
 
-    private string ExpiringBefore(int step) => $$"""
+    // Returns Lua code that wraps redis.call and redis.pcall, so that the holder's key is deleted before the specified command.
+    private string CreateExpiryPrologue(int step) => $$"""
         local server, steps = redis, 0
         local function counted(run)
           return function(...)
             steps = steps + 1
-            if steps == {{step}} and server.call('GET', '{{Lock}}') == '{{Holder}}' then
-              server.call('DEL', '{{Lock}}')
+            if steps == {{step}} and server.call('GET', '{{LockKey}}') == '{{Holder}}' then
+              server.call('DEL', '{{LockKey}}')
             end
             return run(...)
           end

@@ -46,14 +46,14 @@ public sealed class KeySpaceTests
     {
         var token = (string)_keys.GetCounter(name, cluster: true)!;
 
-        SlotOf(token).ShouldBe(SlotOf(_keys.ForLock(name).Lock));
+        GetSlot(token).ShouldBe(GetSlot(_keys.ForLock(name).Lock));
         token.ShouldStartWith("locks:token:{");
     }
 
     [Fact]
     public void Token_counter_on_a_single_server_is_one_key() => ((string)_keys.GetCounter("order:42", cluster: false)!).ShouldBe("locks:token");
 
-    private static int SlotOf(string key)
+    private static int GetSlot(string key)
     {
         var open = key.IndexOf('{');
         return HashSlot.FromTag(Encoding.UTF8.GetBytes(key[(open + 1)..key.IndexOf('}', open)]));

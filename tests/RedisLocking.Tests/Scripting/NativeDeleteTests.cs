@@ -11,7 +11,7 @@ namespace RedisLocking.Tests.Scripting;
 [Tier.Redis]
 public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposable
 {
-    private const string CallOfCommand = "*4\r\n$5\r\nDELEX";
+    private const string DelexRequest = "*4\r\n$5\r\nDELEX";
 
     private readonly string _prefix = Providers.NewPrefix();
     private readonly ManualTime _time = new();
@@ -24,7 +24,8 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
 
     public async ValueTask DisposeAsync()
     {
-        _opened.ForEach(locks => locks.Dispose());
+        foreach (var locks in _opened)
+            locks.Dispose();
         await Network.DisposeAsync();
     }
 
@@ -109,9 +110,9 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Tier.System]
     public async Task Native_delete_is_not_retried_on_a_proxy_that_closes_the_connection()
     {
-        var cut = Network.CutAfterNextRequestContaining(CallOfCommand);
+        var cut = Network.CutAfterNextRequestContaining(DelexRequest);
         var locks = Open(time: TimeProvider.System);
-        await Eventually.BecomesTrueAsync(async () => await locks.IsGrantingAsync() && cut.IsCompleted, "the trial was cut");
+        await Eventually.BecomesTrueAsync(async () => await locks.IsGrantingAsync() && cut.IsCompleted, "the trial call lost its connection");
         await Eventually.BecomesTrueAsync(locks.IsGrantingAsync, "the client is connected again");
 
         for (var round = 0; round < 5; round++)
@@ -127,10 +128,10 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         _delete.Command = null;
         var locks = Open(time: TimeProvider.System);
         await AcquireAndReleaseAsync(locks);
-        var cut = Network.CutAfterNextRequestContaining(CallOfCommand);
+        var cut = Network.CutAfterNextRequestContaining(DelexRequest);
         _delete.Command = "DELEX";
         Network.DropConnections();
-        await Eventually.BecomesTrueAsync(async () => await locks.IsGrantingAsync() && cut.IsCompleted, "the trial was cut");
+        await Eventually.BecomesTrueAsync(async () => await locks.IsGrantingAsync() && cut.IsCompleted, "the trial call lost its connection");
         await Eventually.BecomesTrueAsync(locks.IsGrantingAsync, "the client is connected again");
 
         for (var round = 0; round < 5; round++)
@@ -178,7 +179,8 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         await using var other = await Peer.OpenAsync(redis.Server, _prefix);
         await using var own = await locks.Mutex("own").AcquireAsync(TimeSpan.Zero);
         var channel = $"{_prefix}:wake:{own.LeaseId.Split('/')[3]}";
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "CHANNELS", channel)).Items.Count == 1, "the provider listens");
+        await Eventually.BecomesTrueAsync(
+            async () => (await redis.Server.CliAsync("PUBSUB", "CHANNELS", channel)).Items.Count == 1, "the provider is subscribed");
         var held = await other.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var wait = SeparateAsyncFlow.RunAsync(() => locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
         await Eventually.BecomesTrueAsync(async () => await other.Locks.Administration.FindAsync("order:42") is { Waiters: 1 }, "the waiter is in the queue");
@@ -227,7 +229,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     {
         var locks = await OpenWithCommandAsync();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var cut = Network.CutAfterNextRequestContaining(CallOfCommand);
+        var cut = Network.CutAfterNextRequestContaining(DelexRequest);
 
         await Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().WithTestTimeout());
 
@@ -288,7 +290,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
 
     private RedisLockProvider Open(Action<RedisLockOptions>? configure = null, TimeProvider? time = null)
     {
-        _opened.Add(Providers.Open(
+        var locks = Providers.Open(
             Network.Endpoint,
             options =>
             {
@@ -296,7 +298,8 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
                 options.OperationDeadline = TestTimeouts.ServerCall;
                 configure?.Invoke(options);
             },
-            time ?? _time));
-        return _opened[^1];
+            time ?? _time);
+        _opened.Add(locks);
+        return locks;
     }
 }

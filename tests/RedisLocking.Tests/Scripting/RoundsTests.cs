@@ -17,13 +17,15 @@ public sealed class RoundsTests
     {
         lock (_sent)
             _sent.Add(string.Concat(requests));
-        return requests.Contains("!") ? throw new ObjectDisposedException("client") : requests.Select(ReplyAsync);
+        if (requests.Contains("!"))
+            throw new ObjectDisposedException("client");
+        return requests.Select(ReplyAsync);
     });
 
     [Fact]
     public async Task Request_never_gets_the_reply_of_a_round_that_started_before_it()
     {
-        var server = ServerAt(1);
+        var server = CreateServer(1);
         Task<string>[] replies = [.. "abcd".Select(request => _rounds.JoinAsync(server, $"{request}"))];
         _sent.ShouldBe(["a"]);
 
@@ -36,8 +38,8 @@ public sealed class RoundsTests
     [Fact]
     public void Unresponsive_server_does_not_delay_rounds_on_other_servers()
     {
-        _ = _rounds.JoinAsync(ServerAt(1), "a");
-        _ = _rounds.JoinAsync(ServerAt(2), "b");
+        _ = _rounds.JoinAsync(CreateServer(1), "a");
+        _ = _rounds.JoinAsync(CreateServer(2), "b");
 
         _sent.ShouldBe(["a", "b"]);
     }
@@ -45,7 +47,7 @@ public sealed class RoundsTests
     [Fact]
     public async Task A_round_that_cannot_be_sent_fails_only_its_requests()
     {
-        var server = ServerAt(1);
+        var server = CreateServer(1);
         _canReply.SetResult();
 
         await Should.ThrowAsync<ObjectDisposedException>(() => _rounds.JoinAsync(server, "!"));
@@ -59,7 +61,7 @@ public sealed class RoundsTests
         return request.ToUpperInvariant();
     }
 
-    private static IServer ServerAt(int port)
+    private static IServer CreateServer(int port)
     {
         var server = Substitute.For<IServer>();
         server.EndPoint.Returns(new IPEndPoint(IPAddress.Loopback, port));

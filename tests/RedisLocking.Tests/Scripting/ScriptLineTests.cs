@@ -11,21 +11,21 @@ namespace RedisLocking.Tests.Scripting;
 [Tier.Redis]
 public sealed class ScriptLineTests
 {
-    private static readonly RedisScript Force = MutexScripts.For(holdOff: TimeSpan.FromSeconds(5)).Force;
+    private static readonly RedisScript ForceScript = MutexScripts.For(holdOff: TimeSpan.FromSeconds(5)).Force;
 
     [Theory]
-    // 5 and 6
+    // Redis 5 and 6
     [InlineData("ERR Error running script (call to f_db8d): @user_script:#: user_script:#: attempt to index",
         "ERR Error running script (call to f_db8d): #: #: attempt to index")]
-    [InlineData("@user_script: #: Wrong number of args calling Redis command", "#: Wrong number of args calling Redis command")] // redis.pcall below 7
-    // 7 and later, and Valkey
+    [InlineData("@user_script: #: Wrong number of args calling Redis command", "#: Wrong number of args calling Redis command")] // redis.pcall before Redis 7
+    // Redis 7 and later, and Valkey
     [InlineData("ERR user_script:#: attempt to index script: db8d, on @user_script:#.", "ERR #: attempt to index script: db8d, on #.")]
-    [InlineData("user_script:#: attempt to index", "#: attempt to index")] // returned by a script that has caught it
+    [InlineData("user_script:#: attempt to index", "#: attempt to index")] // Returned by a script that caught the error
     public void Script_error_format_of_each_server_version_is_translated(string reply, string translated)
     {
         const string Code = "local head = redis.pcall('ZPOPMIN', queue)";
 
-        var failure = ServerErrors.FromScriptError(reply.Replace("#", $"{GetLineNumber(Code, Force.Text)}", StringComparison.Ordinal), Force);
+        var failure = ServerErrors.FromScriptError(reply.Replace("#", $"{GetLineNumber(Code, ForceScript.Text)}", StringComparison.Ordinal), ForceScript);
 
         failure.Message.ShouldBe($"Redis replied '{translated.Replace("#", GetLocation(Code, "Mutexes/handoff.lua"), StringComparison.Ordinal)}'");
     }
@@ -35,18 +35,18 @@ public sealed class ScriptLineTests
     [InlineData("user_script:99999: boom")]
     [InlineData("user_script:99999999999: boom")]
     public void Line_number_outside_the_script_is_left_unchanged(string reply) =>
-        ServerErrors.FromScriptError(reply, Force).Message.ShouldBe($"Redis replied '{reply}'");
+        ServerErrors.FromScriptError(reply, ForceScript).Message.ShouldBe($"Redis replied '{reply}'");
 
     [Fact]
     public void Each_script_line_maps_to_its_source_file()
     {
-        var lines = Force.Text.Split('\n');
+        var lines = ForceScript.Text.Split('\n');
 
         // The first two lines, the flag for undeclared keys and HOLD_OFF, have no source file.
         for (var line = 3; line <= lines.Length; line++)
         {
-            var location = Force.GetSourceLocation(line)!.Split(':');
-            Read(location[0]).Split('\n')[int.Parse(location[1], provider: null) - 1].ShouldBe(lines[line - 1]);
+            var location = ForceScript.GetSourceLocation(line)!.Split(':');
+            ReadSourceFile(location[0]).Split('\n')[int.Parse(location[1], provider: null) - 1].ShouldBe(lines[line - 1]);
         }
     }
 
@@ -60,7 +60,7 @@ public sealed class ScriptLineTests
         var runner = new ScriptRunner(connection, new KeySpace("locks"), clock);
 
         var failure = await Should.ThrowAsync<StoreFailure>(
-            () => runner.RunAsync(Force, _ => ["locks:{job}"], [0, 0, 0, 0, 0, 0, "no deadline"], clock.Now + TimeSpan.FromSeconds(30)));
+            () => runner.RunAsync(ForceScript, _ => ["locks:{job}"], [0, 0, 0, 0, 0, 0, "no deadline"], clock.Now + TimeSpan.FromSeconds(30)));
 
         failure.Message.ShouldContain($"{GetLocation("tonumber(ARGV[7])", "Mutexes/force.lua")}: attempt to compare");
         failure.Message.ShouldNotContain("user_script");
@@ -80,9 +80,9 @@ public sealed class ScriptLineTests
         failure.Message.ShouldContain(GetLocation("redis.call('PTTL'", "Mutexes/acquire-single.lua"));
     }
 
-    private static string GetLocation(string code, string file) => $"{file}:{GetLineNumber(code, Read(file))}";
+    private static string GetLocation(string code, string file) => $"{file}:{GetLineNumber(code, ReadSourceFile(file))}";
 
     private static int GetLineNumber(string code, string text) => text.AsSpan(0, text.IndexOf(code, StringComparison.Ordinal)).Count('\n') + 1;
 
-    private static string Read(string file) => File.ReadAllText(Path.Combine(RepositoryRoot.Path, "src/RedisLocking", file));
+    private static string ReadSourceFile(string file) => File.ReadAllText(Path.Combine(RepositoryRoot.Path, "src/RedisLocking", file));
 }

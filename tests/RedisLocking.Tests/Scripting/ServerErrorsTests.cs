@@ -13,16 +13,16 @@ public sealed class ServerErrorsTests
 {
     [Theory]
     [InlineData("READONLY You can't write against a read only replica.")] // Redis 7 and later, and Valkey
-    // redis.call below 7
+    // redis.call before Redis 7
     [InlineData("ERR Error running script (call to f_db8d): @user_script:1: @user_script: 1: -READONLY You can't write against a read only replica.")]
-    [InlineData("@user_script: 32: -READONLY You can't write against a read only replica.")] // redis.pcall below 7
+    [InlineData("@user_script: 32: -READONLY You can't write against a read only replica.")] // redis.pcall before Redis 7
     [InlineData("@user_script: 32: -NOREPLICAS Not enough good replicas to write.")]
     [InlineData("MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.")]
     [InlineData("CLUSTERDOWN The cluster is down")]
     public void Failover_error_is_transient_and_redirects_to_another_server(string reply)
     {
-        ServerErrors.IsWrongServer(ServerError(reply)).ShouldBeTrue();
-        ServerErrors.IsTransient(ServerError(reply)).ShouldBeTrue();
+        ServerErrors.IsWrongServer(CreateServerError(reply)).ShouldBeTrue();
+        ServerErrors.IsTransient(CreateServerError(reply)).ShouldBeTrue();
     }
 
     [Theory]
@@ -30,8 +30,8 @@ public sealed class ServerErrorsTests
     [InlineData("The server redirected to an endpoint without an address")]
     public void Redirect_that_the_client_could_not_follow_is_transient(string message)
     {
-        ServerErrors.IsWrongServer(ServerError(message)).ShouldBeTrue();
-        ServerErrors.IsWrongServer(ConnectionError(ConnectionFailureType.UnableToConnect, message)).ShouldBeTrue();
+        ServerErrors.IsWrongServer(CreateServerError(message)).ShouldBeTrue();
+        ServerErrors.IsWrongServer(CreateConnectionError(ConnectionFailureType.UnableToConnect, message)).ShouldBeTrue();
     }
 
     // Client 2.x fails in-flight calls with these exceptions when it's closed.
@@ -51,7 +51,7 @@ public sealed class ServerErrorsTests
     [Fact]
     public void Call_on_a_broken_connection_might_have_run()
     {
-        var broken = ConnectionError(ConnectionFailureType.SocketClosed, "SocketClosed on 127.0.0.1:6379");
+        var broken = CreateConnectionError(ConnectionFailureType.SocketClosed, "SocketClosed on 127.0.0.1:6379");
 
         ServerErrors.IsTransient(broken).ShouldBeFalse();
         ServerErrors.ToFailure(broken).MayHaveRun.ShouldBeTrue();
@@ -59,39 +59,41 @@ public sealed class ServerErrorsTests
 
     [Fact]
     public void Lock_kind_mismatch_is_not_transient() =>
-        ServerErrors.IsTransient(ServerError("LOCK is of another kind")).ShouldBeFalse();
+        ServerErrors.IsTransient(CreateServerError("LOCK is of another kind")).ShouldBeFalse();
 
     [Theory]
-    [InlineData("NOPERM this user has no permissions to run the 'zpopmin' command or its subcommand")] // 6.0 to 7.0
-    [InlineData("NOPERM User default has no permissions to run the 'zpopmin' command")] // 7.2 and later, and Valkey
-    // 7.2 and later, and Valkey
+    [InlineData("NOPERM this user has no permissions to run the 'zpopmin' command or its subcommand")] // Redis 6.0 to 7.0
+    [InlineData("NOPERM User default has no permissions to run the 'zpopmin' command")] // Redis 7.2 and later, and Valkey
+    // Redis 7.2 and later, and Valkey
     [InlineData("ERR ACL failure in script: User default has no permissions to run the 'zpopmin' command script: HASH, on @user_script:LINE.")]
-    [InlineData("ERR The user executing the script can't run this command or subcommand script: HASH, on @user_script:LINE.")] // 7.0
-    // 6.0 and 6.2
+    [InlineData("ERR The user executing the script can't run this command or subcommand script: HASH, on @user_script:LINE.")] // Redis 7.0
+    // Redis 6.0 and 6.2
     [InlineData(
         "ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: The user executing the script can't run this command or subcommand")]
     public void Permission_error_identifies_the_missing_permission(string reply) =>
-        ServerErrors.ToFailure(ServerError(WithScriptLocation(reply, MutexScripts.All.Release, "redis.call('ZPOPMIN'")))
+        ServerErrors.ToFailure(CreateServerError(WithScriptLocation(reply, MutexScripts.All.Release, "redis.call('ZPOPMIN'")))
             .Message.ShouldStartWith("the Redis user lacks a permission, +zpopmin (docs/redis.md");
 
     [Fact]
     public void Permission_error_in_an_unknown_script_is_reported_without_a_command_name() =>
-        ServerErrors.ToFailure(ServerError(
+        ServerErrors.ToFailure(CreateServerError(
             "ERR The user executing the script can't run this command or subcommand script: 0123456789012345678901234567890123456789, on @user_script:1."))!
             .Message.ShouldStartWith("the Redis user lacks a permission (docs/redis.md");
 
     [Theory]
-    [InlineData("ERR This Redis command is not allowed from script script: HASH, on @user_script:LINE.")] // 7.0 and later
-    [InlineData("ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: This Redis command is not allowed from scripts")] // below 7
+    [InlineData("ERR This Redis command is not allowed from script script: HASH, on @user_script:LINE.")] // Redis 7.0 and later
+    // Before Redis 7
+    [InlineData("ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: This Redis command is not allowed from scripts")]
     public void Command_that_the_server_rejects_in_scripts_is_identified(string reply) =>
-        ServerErrors.ToFailure(ServerError(WithScriptLocation(reply, QuorumScripts.Admit, "redis.call('TIME'")))
+        ServerErrors.ToFailure(CreateServerError(WithScriptLocation(reply, QuorumScripts.Admit, "redis.call('TIME'")))
             .Message.ShouldStartWith("this server allows no TIME in scripts; Redis replied");
 
     [Theory]
     [InlineData("OOM command not allowed when used memory > 'maxmemory'.", "Redis has reached its maxmemory: raise it")]
     [InlineData("ERR Error running script (call to f_db8d): @user_script: 3: -OOM command not allowed", "Redis has reached its maxmemory: raise it")]
     [InlineData("ERR no such key 'ROOM:1'", "Redis replied")]
-    public void Out_of_memory_error_is_reported_as_a_maxmemory_problem(string reply, string expected) => ServerErrors.ToFailure(ServerError(reply)).Message.ShouldStartWith(expected);
+    public void Out_of_memory_error_is_reported_as_a_maxmemory_problem(string reply, string expected) =>
+        ServerErrors.ToFailure(CreateServerError(reply)).Message.ShouldStartWith(expected);
 
     [Theory]
     [InlineData("NOPERM this user has no permissions to run the 'echo' command", LoginFailure.HandshakeRejected)]
@@ -100,13 +102,14 @@ public sealed class ServerErrorsTests
     [InlineData(
         "UnableToConnect", "UnableToConnect; check that Redis is running, and that the host, port, and ssl option in the connection string are correct")]
     public void Connection_failure_is_reported_without_the_diagnostic_counters_of_the_client(string reply, string expected) =>
-        ServerErrors.Describe(ConnectionError(ConnectionFailureType.UnableToConnect, $"No connection is active; {reply}, mc: 1/1/0, IOCP: (Busy=0,Free=1000)"))
+        ServerErrors.Describe(CreateConnectionError(
+            ConnectionFailureType.UnableToConnect, $"No connection is active; {reply}, mc: 1/1/0, IOCP: (Busy=0,Free=1000)"))
             .ShouldBe($"there is no connection to Redis ({expected})");
 
     // Applies to Redis 5 through 6.2.
     [Fact]
     public void Whole_script_replication_error_identifies_the_server_setting() =>
-        ServerErrors.ToFailure(ServerError(
+        ServerErrors.ToFailure(CreateServerError(
             "ERR Error running script (call to f_db8d): @user_script:38: @user_script: 38: Write commands not allowed after non deterministic commands."))!
             .Message.ShouldStartWith("Redis has the setting 'lua-replicate-commands no'");
 
@@ -120,8 +123,8 @@ public sealed class ServerErrorsTests
 
     // Client 2.7 has only these constructors, which 3.x marks as obsolete.
 #pragma warning disable CS0618
-    private static RedisServerException ServerError(string message) => new(message);
+    private static RedisServerException CreateServerError(string message) => new(message);
 
-    private static RedisConnectionException ConnectionError(ConnectionFailureType type, string message) => new(type, message);
+    private static RedisConnectionException CreateConnectionError(ConnectionFailureType type, string message) => new(type, message);
 #pragma warning restore CS0618
 }

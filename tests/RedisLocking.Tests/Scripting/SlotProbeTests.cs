@@ -10,11 +10,11 @@ namespace RedisLocking.Tests.Scripting;
 [Tier.Redis]
 public sealed class SlotProbeTests
 {
-    private const string Counter = "locks:token";
+    private const string CounterKey = "locks:token";
 
     // A call that uses this lock and the single-server counter succeeds even on a sharded server.
-    private static readonly string NameInSlotOfCounter = HashSlot.GetTag(HashSlot.FromKey(Counter));
-    private static readonly string CounterOfSlot = $"{Counter}:{{{NameInSlotOfCounter}}}";
+    private static readonly string NameInCounterSlot = HashSlot.GetTag(HashSlot.FromKey(CounterKey));
+    private static readonly string SlotCounterKey = $"{CounterKey}:{{{NameInCounterSlot}}}";
 
     [Fact]
     public async Task Key_layout_does_not_depend_on_the_first_lock_that_a_process_acquires()
@@ -24,10 +24,10 @@ public sealed class SlotProbeTests
         await using var libraryManaged = Open(redis.ConnectionString);
         await using var applicationManaged = new RedisLockProvider(client, new RedisLockOptions { OperationDeadline = TestTimeouts.ServerCall });
 
-        await AcquireAndReleaseAsync(libraryManaged, NameInSlotOfCounter);
-        await AcquireAndReleaseAsync(applicationManaged, NameInSlotOfCounter);
+        await AcquireAndReleaseAsync(libraryManaged, NameInCounterSlot);
+        await AcquireAndReleaseAsync(applicationManaged, NameInCounterSlot);
 
-        (await redis.Primaries[0].KeysAsync()).ShouldBe([CounterOfSlot]);
+        (await redis.Primaries[0].KeysAsync()).ShouldBe([SlotCounterKey]);
     }
 
     [Fact]
@@ -35,12 +35,12 @@ public sealed class SlotProbeTests
     public async Task User_without_access_to_the_probe_keys_can_still_acquire_locks()
     {
         await using var redis = await RestrictedRedis.StartAsync();
-        await redis.AllowOnlyAsync(["+@all", "allchannels", $"~{Counter}", "~locks:{*"]);
+        await redis.AllowOnlyAsync(["+@all", "allchannels", $"~{CounterKey}", "~locks:{*"]);
         await using var locks = Providers.Open(redis.Server);
 
         await AcquireAndReleaseAsync(locks, "order:42");
 
-        (await redis.Server.KeysAsync()).ShouldBe([Counter]);
+        (await redis.Server.KeysAsync()).ShouldBe([CounterKey]);
     }
 
     [Fact]
@@ -70,17 +70,17 @@ public sealed class SlotProbeTests
         network.ServerPort = redis.Port;
         network.DropConnections();
         (await AcquireAndReleaseAsync(locks, "order:42")).ShouldBeGreaterThan(held.FencingToken);
-        await AcquireAndReleaseAsync(locks, NameInSlotOfCounter);
-        (await server.KeysAsync()).ShouldContain(CounterOfSlot);
+        await AcquireAndReleaseAsync(locks, NameInCounterSlot);
+        (await server.KeysAsync()).ShouldContain(SlotCounterKey);
 
-        await server.CliAsync("DEL", Counter);
+        await server.CliAsync("DEL", CounterKey);
         network.ServerPort = server.Port;
         network.DropConnections();
         await Eventually.BecomesTrueAsync(
             async () =>
             {
                 await AcquireAndReleaseAsync(locks, "order:42");
-                return (await server.KeysAsync()).Contains(Counter);
+                return (await server.KeysAsync()).Contains(CounterKey);
             },
             "the counter of a single server is used again");
         (await held.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -148,5 +148,6 @@ public sealed class SlotProbeTests
         return lease.FencingToken;
     }
 
-    private static RedisLockProvider Open(string connectionString) => Providers.Open(connectionString, options => options.OperationDeadline = TestTimeouts.ServerCall);
+    private static RedisLockProvider Open(string connectionString) =>
+        Providers.Open(connectionString, options => options.OperationDeadline = TestTimeouts.ServerCall);
 }

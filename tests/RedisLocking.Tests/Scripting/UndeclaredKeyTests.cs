@@ -10,22 +10,22 @@ namespace RedisLocking.Tests.Scripting;
 [Tier.Redis, NotOnGarnet]
 public sealed class UndeclaredKeyTests
 {
-    private const string Flag = "--!df flags=allow-undeclared-keys\n";
+    private const string UndeclaredKeysFlag = "--!df flags=allow-undeclared-keys\n";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(5);
 
     [Fact]
     public void Undeclared_keys_flag_is_the_first_line_and_frequent_scripts_omit_it()
     {
-        MutexScripts.All.Poll.Text.ShouldStartWith(Flag);
-        MutexScripts.For(holdOff: TimeSpan.FromSeconds(5)).Acquire.Text.ShouldStartWith(Flag);
+        MutexScripts.All.Poll.Text.ShouldStartWith(UndeclaredKeysFlag);
+        MutexScripts.For(holdOff: TimeSpan.FromSeconds(5)).Acquire.Text.ShouldStartWith(UndeclaredKeysFlag);
         foreach (var scripts in new[] { MutexScripts.All, PermitScripts.All })
         {
             foreach (var script in new[] { scripts.Acquire, scripts.Release, scripts.Renew })
-                script.Text.ShouldNotContain(Flag);
+                script.Text.ShouldNotContain(UndeclaredKeysFlag);
         }
 
-        MutexScripts.All.Acquire.Flagged!.Text.ShouldBe(Flag + MutexScripts.All.Acquire.Text);
+        MutexScripts.All.Acquire.Flagged!.Text.ShouldBe(UndeclaredKeysFlag + MutexScripts.All.Acquire.Text);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class UndeclaredKeyTests
         await using var redis = await VendorRedis.StartAsync(VendorRule.DeclaredKeysOnly);
         using var crashed = Open(redis.ConnectionString);
         using var locks = Open(redis.ConnectionString);
-        var session = await crashed.OpenSessionAsync(Long);
+        var session = await crashed.OpenSessionAsync(LongDuration);
         for (var number = 0; number < 40; number += 2)
             await session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero);
         (await locks.Mutex("order:0").TryAcquireAsync()).ShouldBeNull();
@@ -58,15 +58,16 @@ public sealed class UndeclaredKeyTests
         await using var redis = await VendorRedis.StartAsync(VendorRule.DeclaredKeysOnly);
         using var locks = Open(redis.ConnectionString);
         using var others = Open(redis.ConnectionString);
-        var leases = await Task.WhenAll(Enumerable.Range(0, 30).Select(number => Lock(locks, number).AcquireAsync(TimeSpan.Zero).AsTask()));
-        var waiting = Lock(others, 29).AcquireAsync(Long).AsTask();
+        var leases = await Task.WhenAll(Enumerable.Range(0, 30).Select(number => CreateLock(locks, number).AcquireAsync(TimeSpan.Zero).AsTask()));
+        var waiting = CreateLock(others, 29).AcquireAsync(LongDuration).AsTask();
         await redis.Primaries[0].UntilQueuedAsync("locks:{order:29}");
 
         (await Task.WhenAll(leases.Select(lease => lease.ReleaseAsync().AsTask()))).ShouldAllBe(wasHeld => wasHeld);
 
         (await waiting.WithTestTimeout()).FencingToken.ShouldBeGreaterThan(leases[29].FencingToken);
 
-        IDistributedLock Lock(RedisLockProvider provider, int number) => isMutex ? provider.Mutex($"order:{number}") : provider.WriteLock($"order:{number}");
+        IDistributedLock CreateLock(RedisLockProvider provider, int number) =>
+            isMutex ? provider.Mutex($"order:{number}") : provider.WriteLock($"order:{number}");
     }
 
     [Fact]
@@ -80,7 +81,7 @@ public sealed class UndeclaredKeyTests
         Func<Task>[] calls =
         [
             async () => await locks.Mutex("order").TryAcquireAsync(),
-            async () => await locks.Mutex("order").AcquireAsync(Long),
+            async () => await locks.Mutex("order").AcquireAsync(LongDuration),
             async () => await locks.ReadLock("order").TryAcquireAsync(),
             async () => await locks.Administration.FindAsync("order"),
         ];

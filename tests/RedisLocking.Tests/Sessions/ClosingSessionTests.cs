@@ -29,7 +29,8 @@ public sealed class ClosingSessionTests
 
         public override long GetTimestamp()
         {
-            Interlocked.Exchange(ref _interruption, null)?.Invoke();
+            var interruption = Interlocked.Exchange(ref _interruption, null);
+            interruption?.Invoke();
             return base.GetTimestamp();
         }
     }

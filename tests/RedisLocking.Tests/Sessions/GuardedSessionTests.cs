@@ -8,7 +8,7 @@ namespace RedisLocking.Tests.Sessions;
 [Tier.System]
 public sealed class GuardedSessionTests(RedisServerFixture redis) : IAsyncLifetime
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(5);
 
     private readonly string _prefix = Providers.NewPrefix();
     private ConnectionMultiplexer _connection = null!;
@@ -23,7 +23,7 @@ public sealed class GuardedSessionTests(RedisServerFixture redis) : IAsyncLifeti
         _connection = await TransactionClient.ConnectAsync(Server);
         _locks = Providers.Open(Server, options => options.KeyPrefix = _prefix);
         _others = Providers.Open(Server, options => options.KeyPrefix = _prefix);
-        _session = await _locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+        _session = await _locks.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
     }
 
     public async ValueTask DisposeAsync()

@@ -7,9 +7,10 @@ namespace RedisLocking.Tests.Sessions;
 [Tier.Redis]
 public sealed class LostLeaderTests : DedicatedRedisTestBase
 {
-    private static readonly TimeSpan Short = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan ShortTime = TimeSpan.FromSeconds(1.5);
 
-    private Peer _here = null!, _elsewhere = null!;
+    private Peer _here = null!;
+    private Peer _elsewhere = null!;
 
     public override async ValueTask InitializeAsync()
     {
@@ -66,17 +67,17 @@ public sealed class LostLeaderTests : DedicatedRedisTestBase
         await Server.DeleteSessionAsync();
 
         await Should.ThrowAsync<LockLostException>(async () => await both.TryAcquireAsync().WithTestTimeout());
-        await Should.ThrowAsync<LockLostException>(async () => await both.AcquireAsync(Short).WithTestTimeout());
+        await Should.ThrowAsync<LockLostException>(async () => await both.AcquireAsync(ShortTime).WithTestTimeout());
         await using var next = await _elsewhere.Locks.AllOf("a", "b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [Fact]
     public async Task The_key_of_a_leader_has_the_TTL_of_its_session()
     {
-        await using var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithTestTimeout();
+        await using var session = await _here.Locks.OpenSessionAsync(ShortTime).AsTask().WithTestTimeout();
         await session.Election("billing").CampaignAsync("first").WithTestTimeout();
 
-        (await Server.CliAsync("PTTL", "locks:{billing}")).Number.ShouldBeInRange(1, (long)Short.TotalMilliseconds);
+        (await Server.CliAsync("PTTL", "locks:{billing}")).Number.ShouldBeInRange(1, (long)ShortTime.TotalMilliseconds);
         (await _elsewhere.Locks.Election("billing").TryCampaignAsync("second", TimeSpan.Zero).WithTestTimeout()).ShouldBeNull();
     }
 }

@@ -7,10 +7,11 @@ namespace RedisLocking.Tests.Sessions;
 [Tier.System]
 public sealed class LostSessionTests : DedicatedRedisTestBase
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan Short = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan ShortTtl = TimeSpan.FromSeconds(4);
 
-    private Peer _here = null!, _elsewhere = null!;
+    private Peer _here = null!;
+    private Peer _elsewhere = null!;
 
     public override async ValueTask InitializeAsync()
     {
@@ -24,7 +25,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     {
         var time = new ManualTime();
         await using var peer = await Peer.OpenAsync(Server, time: time);
-        var session = await peer.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+        var session = await peer.Locks.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var sessionLost = session.Lost;
         var leaseLost = lease.Lost;
@@ -32,7 +33,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         try
         {
             // Redis started its TTL after this process did, so the key outlasts this interval.
-            time.Advance(Long - TimeSpan.FromMilliseconds(1));
+            time.Advance(LongDuration - TimeSpan.FromMilliseconds(1));
 
             await sessionLost.WaitForCancellationAsync();
             await leaseLost.WaitForCancellationAsync();
@@ -47,7 +48,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Deleted_session_and_all_its_leases_are_lost_at_the_next_renewal()
     {
-        var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithTestTimeout();
+        var session = await _here.Locks.OpenSessionAsync(ShortTtl).AsTask().WithTestTimeout();
         var leases = await AcquireAsync(session, count: 300);
 
         await Server.DeleteSessionAsync();
@@ -66,7 +67,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Flush_loses_the_session_and_the_next_holder_gets_a_greater_token()
     {
-        var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithTestTimeout();
+        var session = await _here.Locks.OpenSessionAsync(ShortTtl).AsTask().WithTestTimeout();
         var leases = await AcquireAsync(session, count: 3);
 
         await Server.CliAsync("FLUSHALL");
@@ -80,7 +81,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Delayed_renewal_does_not_recreate_an_expired_session()
     {
-        var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithTestTimeout();
+        var session = await _here.Locks.OpenSessionAsync(ShortTtl).AsTask().WithTestTimeout();
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var key = await Server.SessionKeyAsync();
 
@@ -100,13 +101,13 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Handoff_to_a_session_that_expires_before_receiving_it_goes_to_the_next_waiter()
     {
-        await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+        await using var session = await _here.Locks.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
         var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var unreachableWaiter = session.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var unreachableWaiter = session.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await Server.UntilQueuedAsync("locks:{order:42}");
         var key = await Server.SessionKeyAsync();
         await using var third = await Peer.OpenAsync(Server);
-        var next = third.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var next = third.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await Server.UntilQueuedAsync("locks:{order:42}", entries: 2);
 
         // From here on, the session's process sends and receives nothing. The lock is handed off to it, and then the session is deleted.
@@ -132,7 +133,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Single_session_lock_that_the_server_lost_is_detected_after_a_reconnect()
     {
-        await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+        await using var session = await _here.Locks.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
         var leases = await AcquireAsync(session, count: 3);
         await Server.CliAsync("DEL", "locks:{order:1}");
 
@@ -147,15 +148,16 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Session_lock_is_not_passed_to_a_waiter_outside_the_session()
     {
-        await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+        await using var session = await _here.Locks.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
         var holder = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var outside = _here.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var outside = _here.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await Server.UntilQueuedAsync("locks:{order:42}");
-        var inside = session.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var inside = session.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
 
         await holder.DisposeAsync();
 
-        var (first, second) = await Task.WhenAny(outside, inside).WithTestTimeout() == outside ? (outside, inside) : (inside, outside);
+        var first = await Task.WhenAny(outside, inside).WithTestTimeout();
+        var second = first == outside ? inside : outside;
         await (await first).DisposeAsync();
         await (await second.WithTestTimeout()).DisposeAsync();
         (await inside).LeaseId.ShouldContain("@");
@@ -171,12 +173,12 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         if (step == "opened")
         {
             var cut = _elsewhere.Network.CutAfterNextRequestContaining(":session:");
-            session = await _elsewhere.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+            session = await _elsewhere.Locks.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
             await cut.WithTestTimeout();
         }
         else
         {
-            session = await _elsewhere.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+            session = await _elsewhere.Locks.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
         }
 
         var acquireCut = step == "granted" ? _elsewhere.Network.CutAfterNextRequestContaining("locks:{order:42}") : Task.CompletedTask;
@@ -192,7 +194,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     [Fact]
     public async Task Session_close_that_gets_no_reply_throws_and_frees_the_locks_after_a_reconnect()
     {
-        var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+        var session = await _here.Locks.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
         var leases = await AcquireAsync(session, count: 300);
         await _here.CutOffAsync();
 
@@ -201,7 +203,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
             Should.Throw<LockLostException>(lease.ThrowIfLost);
 
         _here.Network.AcceptConnections();
-        await using var next = await _elsewhere.Locks.Mutex("order:7").AcquireAsync(Long).WithTestTimeout();
+        await using var next = await _elsewhere.Locks.Mutex("order:7").AcquireAsync(LongDuration).WithTestTimeout();
     }
 
     private static Task<ILockLease[]> AcquireAsync(ILockSession session, int count) =>

@@ -10,7 +10,7 @@ namespace RedisLocking.Tests.Sessions;
 [Tier.Redis]
 public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(5);
 
     private readonly string _prefix = Providers.NewPrefix();
     private RedisLockProvider _locks = null!;
@@ -26,7 +26,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     {
         _locks = Providers.Open(Server, options => options.KeyPrefix = _prefix);
         _others = Providers.Open(Server, options => options.KeyPrefix = _prefix);
-        _session = await _locks.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+        _session = await _locks.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
         _orphan = await _session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
@@ -44,7 +44,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     {
         await Server.DeleteSessionAsync(_prefix);
 
-        await using var next = await _others.Mutex("order:42").AcquireAsync(waits ? Long : TimeSpan.Zero).WithTestTimeout();
+        await using var next = await _others.Mutex("order:42").AcquireAsync(waits ? LongDuration : TimeSpan.Zero).WithTestTimeout();
 
         await ShouldBeHeldByAsync(next);
     }
@@ -53,7 +53,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     public async Task Another_session_can_acquire_an_orphaned_lock()
     {
         await Server.DeleteSessionAsync(_prefix);
-        await using var session = await _others.OpenSessionAsync(Long).AsTask().WithTestTimeout();
+        await using var session = await _others.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
 
         await using var next = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
@@ -63,9 +63,9 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     [Fact]
     public async Task Waiters_for_an_orphaned_lock_are_served_in_order()
     {
-        var first = _others.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var first = _others.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await Server.UntilQueuedAsync(Key);
-        var second = _locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var second = _locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await Server.UntilQueuedAsync(Key, entries: 2);
 
         await Server.DeleteSessionAsync(_prefix);
@@ -98,13 +98,14 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     {
         await Server.DeleteSessionAsync(_prefix);
 
-        await using var next = await (kind switch
+        var requested = kind switch
         {
             "read" => _others.ReadLock("order:42"),
             "write" => _others.WriteLock("order:42"),
             "semaphore" => _others.Semaphore("order:42", 3),
             _ => _others.AllOf(_others.ReadLock("order:42"), _others.Semaphore("order:43", 3)),
-        }).AcquireAsync(Long).WithTestTimeout();
+        };
+        await using var next = await requested.AcquireAsync(LongDuration).WithTestTimeout();
 
         next.FencingToken.ShouldBeGreaterThan(_orphan.FencingToken);
         (await _orphan.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
@@ -116,7 +117,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     public async Task Administration_treats_an_orphaned_lock_as_free()
     {
         (await _others.Administration.FindAsync("order:42").WithTestTimeout()).ShouldNotBeNull().Holders[0].ExpiresIn.ShouldNotBeNull()
-            .ShouldBeLessThanOrEqualTo(Long);
+            .ShouldBeLessThanOrEqualTo(LongDuration);
         await Server.DeleteSessionAsync(_prefix);
 
         (await _others.Administration.FindAsync("order:42").WithTestTimeout()).ShouldBeNull();
@@ -131,7 +132,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
         var lost = _session.Lost;
         await Server.DeleteSessionAsync(_prefix);
 
-        foreach (var wait in new[] { TimeSpan.Zero, Long })
+        foreach (var wait in new[] { TimeSpan.Zero, LongDuration })
             (await Should.ThrowAsync<LockLostException>(() => _session.Mutex("order:43").AcquireAsync(wait).WithTestTimeout()))
                 .Message.ShouldContain("session is lost");
 
@@ -147,7 +148,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     public async Task Waiter_of_a_deleted_session_fails_and_leaves_the_queue()
     {
         await using var holder = await _others.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = _session.Mutex("order:43").AcquireAsync(Long).AsTask();
+        var waiting = _session.Mutex("order:43").AcquireAsync(LongDuration).AsTask();
         await Server.UntilQueuedAsync($"{_prefix}:{{order:43}}");
 
         await Server.DeleteSessionAsync(_prefix);
@@ -164,15 +165,16 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
         var key = $"{_prefix}:{{order:43}}";
 
         // Simulate an abandoned queue entry whose process is gone and never subscribed.
-        await Server.CliAsync("ZADD", $"{key}:queue", "1", $"v1/other/1/zzz/7@{(await Server.SessionKeyAsync(_prefix)).Split(':')[^1]}");
-        var next = _locks.Mutex("order:43").AcquireAsync(Long).AsTask();
+        var sessionId = (await Server.SessionKeyAsync(_prefix)).Split(':')[^1];
+        await Server.CliAsync("ZADD", $"{key}:queue", "1", $"v1/other/1/zzz/7@{sessionId}");
+        var next = _locks.Mutex("order:43").AcquireAsync(LongDuration).AsTask();
         await Server.UntilQueuedAsync(key, entries: 2);
         await Server.DeleteSessionAsync(_prefix);
         await holder.DisposeAsync();
 
-        var handedOver = await Server.CliAsync("GET", key);
+        var valueAfterHandoff = await Server.CliAsync("GET", key);
         await using var lease = await next.WithTestTimeout();
-        handedOver.Text.ShouldBe(lease.LeaseId);
+        valueAfterHandoff.Text.ShouldBe(lease.LeaseId);
     }
 
     private async Task ShouldBeHeldByAsync(ILockLease next)

@@ -10,6 +10,9 @@ internal static class SessionKeys
         (await server.CliAsync("KEYS", $"{prefix}:session:*")).Texts.ShouldHaveSingleItem()!;
 
     /// <summary>Deletes the only session. Its process detects the loss at the next renewal or acquire.</summary>
-    public static async Task DeleteSessionAsync(this RedisServer server, string prefix = "locks") =>
-        (await server.CliAsync("DEL", await server.SessionKeyAsync(prefix))).Number.ShouldBe(1);
+    public static async Task DeleteSessionAsync(this RedisServer server, string prefix = "locks")
+    {
+        var key = await server.SessionKeyAsync(prefix);
+        (await server.CliAsync("DEL", key)).Number.ShouldBe(1);
+    }
 }

@@ -15,7 +15,7 @@ public sealed class SessionProcessTests(ITestOutputHelper output)
     private static readonly int LargeLockCount = int.Parse(Environment.GetEnvironmentVariable("SESSION_LOCKS") ?? "200", CultureInfo.InvariantCulture);
 
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     [Fact]
     public async Task Locks_of_a_killed_process_go_to_their_waiters_in_order_when_its_session_expires()
@@ -26,23 +26,23 @@ public sealed class SessionProcessTests(ITestOutputHelper output)
         await using var killed = await WorkerProcess.StartAsync(server);
         var tokens = await HoldAsync(killed);
 
-        var waitFirst = Enumerable.Range(0, LockCount).Select(number => first.Locks.Mutex($"order:{number}").AcquireAsync(Long).AsTask()).ToArray();
+        var firstWaiters = Enumerable.Range(0, LockCount).Select(number => first.Locks.Mutex($"order:{number}").AcquireAsync(LongWait).AsTask()).ToArray();
         for (var number = 0; number < LockCount; number++)
             await server.UntilQueuedAsync($"locks:{{order:{number}}}");
-        var waitSecond = Enumerable.Range(0, LockCount).Select(number => second.Locks.Mutex($"order:{number}").AcquireAsync(Long).AsTask()).ToArray();
+        var secondWaiters = Enumerable.Range(0, LockCount).Select(number => second.Locks.Mutex($"order:{number}").AcquireAsync(LongWait).AsTask()).ToArray();
         for (var number = 0; number < LockCount; number++)
             await server.UntilQueuedAsync($"locks:{{order:{number}}}", entries: 2);
 
         await killed.KillAsync();
         var startedAt = TimeProvider.System.GetTimestamp();
 
-        var leases = await Task.WhenAll(waitFirst).WithTestTimeout();
-        Print("all served after", startedAt).ShouldBeLessThan(Ttl + TimeSpan.FromSeconds(5));
-        waitSecond.ShouldAllBe(waiting => !waiting.IsCompleted);
+        var leases = await Task.WhenAll(firstWaiters).WithTestTimeout();
+        MeasureAndLog("all served after", startedAt).ShouldBeLessThan(Ttl + TimeSpan.FromSeconds(5));
+        secondWaiters.ShouldAllBe(waiting => !waiting.IsCompleted);
         leases.Min(lease => lease.FencingToken).ShouldBeGreaterThan(tokens.Max());
         foreach (var lease in leases)
             await lease.DisposeAsync();
-        var last = await Task.WhenAll(waitSecond).WithTestTimeout();
+        var last = await Task.WhenAll(secondWaiters).WithTestTimeout();
         for (var number = 0; number < LockCount; number++)
         {
             last[number].FencingToken.ShouldBeGreaterThan(leases[number].FencingToken);
@@ -82,7 +82,7 @@ public sealed class SessionProcessTests(ITestOutputHelper output)
 
         var leases = new ILockLease[LockCount];
         for (var number = 0; number < LockCount; number++)
-            leases[number] = await peer.Locks.Mutex($"order:{number}").AcquireAsync(Long).WithTestTimeout();
+            leases[number] = await peer.Locks.Mutex($"order:{number}").AcquireAsync(LongWait).WithTestTimeout();
         stopped.Resume();
 
         for (var number = 0; number < LockCount; number++)
@@ -110,16 +110,16 @@ public sealed class SessionProcessTests(ITestOutputHelper output)
             await worker.SendAsync($"acquire order:{number} 0 0 session");
             var line = await worker.NextLineAsync();
             line.ShouldStartWith("granted ");
-            tokens[number] = FencingToken.Parse(line["granted ".Length..], null);
+            tokens[number] = FencingToken.Parse(line["granted ".Length..], provider: null);
         }
 
         return tokens;
     }
 
-    private TimeSpan Print(string label, long since)
+    private TimeSpan MeasureAndLog(string label, long since)
     {
-        var passed = TimeProvider.System.GetElapsedTime(since);
-        output.WriteLine($"{label} {passed.TotalMilliseconds:0} ms");
-        return passed;
+        var elapsed = TimeProvider.System.GetElapsedTime(since);
+        output.WriteLine($"{label} {elapsed.TotalMilliseconds:0} ms");
+        return elapsed;
     }
 }

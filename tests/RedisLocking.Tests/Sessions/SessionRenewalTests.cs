@@ -25,10 +25,10 @@ public sealed class SessionRenewalTests(ITestOutputHelper output)
         // Wait longer than the TTL, so that only renewals keep the session alive.
         await Task.Delay(TimeSpan.FromSeconds(8));
 
-        var passed = TimeProvider.System.GetElapsedTime(startedAt);
+        var elapsed = TimeProvider.System.GetElapsedTime(startedAt);
         var scripts = await server.ScriptsRunAsync() - before;
-        output.WriteLine($"{scripts} scripts in {passed.TotalSeconds:0.0} s for {leases.Length} leases");
-        scripts.ShouldBeInRange(1, (long)passed.TotalSeconds);
+        output.WriteLine($"{scripts} scripts in {elapsed.TotalSeconds:0.0} s for {leases.Length} leases");
+        scripts.ShouldBeInRange(1, (long)elapsed.TotalSeconds);
         (await server.CliAsync("PTTL", key)).Number.ShouldBeInRange(1, 6_000);
         foreach (var lease in leases)
             lease.ThrowIfLost();

@@ -15,17 +15,17 @@ namespace RedisLocking.Tests.Sessions;
 [Tier.Redis]
 public sealed class SessionScriptTests : IAsyncLifetime
 {
-    private const string Mine = "v1/here/1/aaa/1@0123456789abcdef01234567";
-    private const string Theirs = "v1/there/2/bbb/1@fedcba9876543210fedcba98";
+    private const string LocalId = "v1/here/1/aaa/1@0123456789abcdef01234567";
+    private const string RemoteId = "v1/there/2/bbb/1@fedcba9876543210fedcba98";
 
     private static readonly TimeSpan Ttl = TimeSpan.FromHours(1);
 
     private readonly string _prefix = Providers.NewPrefix();
     private readonly RedisServerFixture _redis;
     private readonly RedisConnection _connection;
-    private readonly LockMetrics _metrics = new(null);
+    private readonly LockMetrics _metrics = new(factory: null);
     private readonly LeaseHost _host;
-    private readonly LockStore _ordinary;
+    private readonly LockStore _plainStore;
     private readonly LockStore _sessionStore;
     private readonly ScriptRunner _runner;
     private readonly LockKeys _keys;
@@ -38,8 +38,8 @@ public sealed class SessionScriptTests : IAsyncLifetime
         _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
         var keySpace = new KeySpace(_prefix);
         _runner = new ScriptRunner(_connection, keySpace, _clock);
-        _ordinary = new LockStore(MutexScripts.All, _runner, _host, TestTimeouts.ServerCall);
-        _sessionStore = new LockStore(SessionScripts.All, _runner, _host, TestTimeouts.ServerCall, session: GetSessionKey(Mine));
+        _plainStore = new LockStore(MutexScripts.All, _runner, _host, TestTimeouts.ServerCall);
+        _sessionStore = new LockStore(SessionScripts.All, _runner, _host, TestTimeouts.ServerCall, session: GetSessionKey(LocalId));
         _keys = keySpace.ForLock("order:42");
     }
 
@@ -57,16 +57,16 @@ public sealed class SessionScriptTests : IAsyncLifetime
     [Theory]
     [InlineData("")]
     [InlineData("+")]
-    public async Task Poll_for_the_lock_of_a_live_session_queues_with_the_remaining_session_TTL(string mark)
+    public async Task Poll_for_the_lock_of_a_live_session_queues_with_the_remaining_session_TTL(string waiterMarker)
     {
-        await HoldAsync(Theirs + mark);
-        await OpenAsync(Theirs, TimeSpan.FromSeconds(50));
+        await HoldAsync(RemoteId + waiterMarker);
+        await OpenSessionAsync(RemoteId, TimeSpan.FromSeconds(50));
 
-        var reply = await PollAsync(_ordinary, "v1/here/1/ccc/1");
+        var reply = await PollAsync(_plainStore, "v1/here/1/ccc/1");
 
         reply.Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
         reply.Number.ShouldBeInRange(1, 50_000);
-        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(Theirs + "+");
+        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(RemoteId + "+");
     }
 
     // In a lease ID without a session, a digit followed by "e" identifies an election.
@@ -75,28 +75,28 @@ public sealed class SessionScriptTests : IAsyncLifetime
     {
         const string EndsInE = "v1/there/2/bbb/1@fedcba9876543210fedcba9e";
         await HoldAsync(EndsInE);
-        await OpenAsync(EndsInE, Ttl);
+        await OpenSessionAsync(EndsInE, Ttl);
 
-        (await PollAsync(_ordinary, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
+        (await PollAsync(_plainStore, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
     }
 
     [Fact]
     public async Task Poll_for_a_lock_that_expires_before_its_session_queues_with_the_remaining_lock_TTL()
     {
-        await HoldAsync(Theirs, TimeSpan.FromSeconds(50));
-        await OpenAsync(Theirs, Ttl);
+        await HoldAsync(RemoteId, TimeSpan.FromSeconds(50));
+        await OpenSessionAsync(RemoteId, Ttl);
 
-        (await PollAsync(_ordinary, "v1/here/1/ccc/1")).Number.ShouldBeInRange(1, 50_000);
+        (await PollAsync(_plainStore, "v1/here/1/ccc/1")).Number.ShouldBeInRange(1, 50_000);
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("+")]
-    public async Task Poll_acquires_the_lock_of_an_expired_session(string mark)
+    public async Task Poll_acquires_the_lock_of_an_expired_session(string waiterMarker)
     {
-        await HoldAsync(Theirs + mark);
+        await HoldAsync(RemoteId + waiterMarker);
 
-        (await PollAsync(_ordinary, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.Granted);
+        (await PollAsync(_plainStore, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.Granted);
 
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe("v1/here/1/ccc/1");
         (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeLessThanOrEqualTo(3_600_000);
@@ -105,10 +105,10 @@ public sealed class SessionScriptTests : IAsyncLifetime
     [Fact]
     public async Task Poll_hands_off_the_lock_of_an_expired_session_to_the_head_of_the_queue()
     {
-        await HoldAsync(Theirs + "+");
+        await HoldAsync(RemoteId + "+");
         await Server.CliAsync("ZADD", _keys.Queue, "1", "v1/other/1/zzz/1");
 
-        (await PollAsync(_ordinary, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
+        (await PollAsync(_plainStore, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
 
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe("v1/other/1/zzz/1+");
         (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeInRange(1, 1_000);
@@ -117,7 +117,7 @@ public sealed class SessionScriptTests : IAsyncLifetime
     [Fact]
     public async Task Poll_by_an_expired_session_fails_and_changes_nothing()
     {
-        (await Should.ThrowAsync<StoreFailure>(() => PollAsync(_sessionStore, Mine))).IsSessionOver.ShouldBeTrue();
+        (await Should.ThrowAsync<StoreFailure>(() => PollAsync(_sessionStore, LocalId))).IsSessionOver.ShouldBeTrue();
 
         (await Server.KeysAsync(_prefix)).ShouldBeEmpty();
     }
@@ -125,29 +125,29 @@ public sealed class SessionScriptTests : IAsyncLifetime
     [Fact]
     public async Task Poll_by_a_live_session_acquires_the_lock()
     {
-        await OpenAsync(Mine, Ttl);
+        await OpenSessionAsync(LocalId, Ttl);
 
-        (await PollAsync(_sessionStore, Mine)).Status.ShouldBe(AcquireStatus.Granted);
+        (await PollAsync(_sessionStore, LocalId)).Status.ShouldBe(AcquireStatus.Granted);
 
-        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(Mine);
+        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(LocalId);
     }
 
     [Fact]
     public async Task Poll_by_a_holder_whose_session_expired_fails_and_leaves_the_lock_to_the_next_caller()
     {
-        await HoldAsync(Mine);
+        await HoldAsync(LocalId);
 
-        (await Should.ThrowAsync<StoreFailure>(() => PollAsync(_sessionStore, Mine, joins: false))).IsSessionOver.ShouldBeTrue();
-        (await PollAsync(_ordinary, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.Granted);
+        (await Should.ThrowAsync<StoreFailure>(() => PollAsync(_sessionStore, LocalId, joins: false))).IsSessionOver.ShouldBeTrue();
+        (await PollAsync(_plainStore, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.Granted);
     }
 
     [Fact]
     public async Task Extend_fails_for_the_lock_of_an_expired_session()
     {
-        await HoldAsync(Mine);
+        await HoldAsync(LocalId);
         (await ExtendAsync()).ShouldBe(0);
 
-        await OpenAsync(Mine, Ttl);
+        await OpenSessionAsync(LocalId, Ttl);
         (await ExtendAsync()).ShouldBeGreaterThan(0);
     }
 
@@ -157,14 +157,15 @@ public sealed class SessionScriptTests : IAsyncLifetime
         foreach (var value in new[] { "v1/a/1/r/1@", "v1/a/1/r/1@xyz", "v1/a@0123/1/r/1", "v1/a/1/r/1@0123+x" })
         {
             await HoldAsync(value);
-            (await PollAsync(_ordinary, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
+            (await PollAsync(_plainStore, "v1/here/1/ccc/1")).Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
             await Server.CliAsync("DEL", _keys.Lock, _keys.Queue);
         }
     }
 
     private string GetSessionKey(string id) => $"{_prefix}:session:{id.Split('@')[1]}";
 
-    private Task<RedisReply> OpenAsync(string id, TimeSpan ttl) => Server.CliAsync("SET", GetSessionKey(id), "v1/here/1/aaa/0", "PX", $"{ttl.TotalMilliseconds:0}");
+    private Task<RedisReply> OpenSessionAsync(string id, TimeSpan ttl) =>
+        Server.CliAsync("SET", GetSessionKey(id), "v1/here/1/aaa/0", "PX", $"{ttl.TotalMilliseconds:0}");
 
     private Task<RedisReply> HoldAsync(string value, TimeSpan? ttl = null) =>
         Server.CliAsync("SET", _keys.Lock, value, "PX", $"{(ttl ?? Ttl).TotalMilliseconds:0}");
@@ -172,5 +173,5 @@ public sealed class SessionScriptTests : IAsyncLifetime
     private Task<AcquireReply> PollAsync(LockStore store, string id, bool joins = true) =>
         store.PollAsync(_keys, id, Ttl, tokens: 1, joins, _clock.Now + TestTimeouts.ServerCall);
 
-    private async Task<long> ExtendAsync() => (await _sessionStore.ExtendAsync(_keys, Mine, Ttl, tokens: 1, _clock.Now + TestTimeouts.ServerCall)).Token;
+    private async Task<long> ExtendAsync() => (await _sessionStore.ExtendAsync(_keys, LocalId, Ttl, tokens: 1, _clock.Now + TestTimeouts.ServerCall)).Token;
 }

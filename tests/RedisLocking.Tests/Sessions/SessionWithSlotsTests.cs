@@ -8,8 +8,8 @@ namespace RedisLocking.Tests.Sessions;
 [Tier.System]
 public sealed class SessionWithSlotsTests
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan Short = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan ShortTtl = TimeSpan.FromSeconds(3);
 
     [Fact]
     public async Task Session_leases_are_renewed_while_their_process_runs_and_expire_after_it_crashes()
@@ -17,20 +17,20 @@ public sealed class SessionWithSlotsTests
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloudSharded);
         using var others = Open(redis.ConnectionString);
         using var locks = Open(redis.ConnectionString);
-        var session = await locks.OpenSessionAsync(Short);
+        var session = await locks.OpenSessionAsync(ShortTtl);
         var lease = await session.Mutex("order").AcquireAsync(TimeSpan.Zero);
 
         // Released versions look up a session key if the ID contains this marker.
         lease.LeaseId.ShouldNotContain("@");
-        await Task.Delay(Short * 1.2);
+        await Task.Delay(ShortTtl * 1.2);
         lease.ThrowIfLost();
         (await others.Mutex("order").TryAcquireAsync()).ShouldBeNull();
         (await others.Administration.ListAllAsync().ToListAsync()).ShouldHaveSingleItem().Holders[0].ExpiresIn.ShouldNotBeNull()
-            .ShouldBeLessThanOrEqualTo(Short);
+            .ShouldBeLessThanOrEqualTo(ShortTtl);
 
         locks.Dispose();
 
-        (await others.Mutex("order").AcquireAsync(Long).WithTestTimeout()).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
+        (await others.Mutex("order").AcquireAsync(LongDuration).WithTestTimeout()).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public sealed class SessionWithSlotsTests
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloudSharded);
         using var locks = Open(redis.ConnectionString);
-        var session = await locks.OpenSessionAsync(Long);
+        var session = await locks.OpenSessionAsync(LongDuration);
         var lease = await session.Mutex("order").AcquireAsync(TimeSpan.Zero);
         await redis.Primaries[0].DeleteSessionAsync();
         (await redis.Primaries[0].CliAsync("EXISTS", "locks:{order}")).Number.ShouldBe(1);
@@ -57,12 +57,13 @@ public sealed class SessionWithSlotsTests
     {
         await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromMinutes(1));
         using var locks = Providers.Open(cluster.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(5));
-        var session = await locks.OpenSessionAsync(Short);
+        var session = await locks.OpenSessionAsync(ShortTtl);
 
         // The two names are on different nodes.
         ILockLease[] leases = [await session.Mutex("a").AcquireAsync(TimeSpan.Zero), await session.Mutex("b").AcquireAsync(TimeSpan.Zero)];
-        var silent = cluster.Nodes[(await cluster.Nodes[0].CliAsync("KEYS", "locks:session:*")).Items.Count];
-        silent.Pause();
+        var sessionsOnFirstNode = await cluster.Nodes[0].CliAsync("KEYS", "locks:session:*");
+        var nodeWithoutSession = sessionsOnFirstNode.Items.Count == 0 ? cluster.Nodes[0] : cluster.Nodes[1];
+        nodeWithoutSession.Pause();
         try
         {
             await session.Lost.WaitForCancellationAsync();
@@ -71,7 +72,7 @@ public sealed class SessionWithSlotsTests
         }
         finally
         {
-            silent.Resume();
+            nodeWithoutSession.Resume();
         }
     }
 
@@ -80,7 +81,7 @@ public sealed class SessionWithSlotsTests
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloudSharded);
         using var locks = Open(redis.ConnectionString);
-        var session = await locks.OpenSessionAsync(Long);
+        var session = await locks.OpenSessionAsync(LongDuration);
         await session.Mutex("order").AcquireAsync(TimeSpan.Zero);
         await redis.Primaries[0].CliAsync("ACL", "SETUSER", "default", "resetkeys", "~locks:session:*", "~locks:token*");
 
@@ -94,7 +95,7 @@ public sealed class SessionWithSlotsTests
         await using var client = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync(
             $"{redis.ConnectionString},connectTimeout=30000,asyncTimeout=30000");
         using var locks = Open(redis.ConnectionString);
-        await using var session = await locks.OpenSessionAsync(Long);
+        await using var session = await locks.OpenSessionAsync(LongDuration);
         var lease = await session.Mutex("order").AcquireAsync(TimeSpan.Zero);
         var transaction = client.GetDatabase().CreateTransaction();
         _ = transaction.StringSetAsync("{order}:state", "paid");
@@ -111,12 +112,12 @@ public sealed class SessionWithSlotsTests
         await using var address = TcpProxy.Start(redis.Primaries[0].Port);
         using var locks = Open(address.Endpoint);
         using var others = Open(redis.ConnectionString);
-        var session = await locks.OpenSessionAsync(Long);
+        var session = await locks.OpenSessionAsync(LongDuration);
         ILockLease[] leases = [await session.Mutex("closed").AcquireAsync(TimeSpan.Zero), await session.Mutex("forced").AcquireAsync(TimeSpan.Zero)];
 
         // The shard that has these locks reports that the session key is missing.
         foreach (var distributedLock in new[] { others.Mutex("closed"), others.WriteLock("closed"), others.AllOf("closed", "forced") })
-            (await Should.ThrowAsync<LockUnavailableException>(async () => await distributedLock.AcquireAsync(Long)))
+            (await Should.ThrowAsync<LockUnavailableException>(async () => await distributedLock.AcquireAsync(LongDuration)))
                 .Message.ShouldContain("before the server had hash slots");
         (await others.Administration.ListAllAsync().CountAsync()).ShouldBe(2);
         (await others.Administration.ForceReleaseAsync("forced")).ShouldNotBeNull();
@@ -130,7 +131,7 @@ public sealed class SessionWithSlotsTests
         (await Should.ThrowAsync<LockLostException>(async () => await session.Mutex("other").TryAcquireAsync())).Message.ShouldContain("hash slots");
         await session.DisposeAsync();
         await Eventually.BecomesTrueAsync(async () => await others.Administration.FindAsync("closed") is null, "the lock is released");
-        await using var next = await locks.OpenSessionAsync(Long);
+        await using var next = await locks.OpenSessionAsync(LongDuration);
         await next.AllOf(next.Mutex("closed"), next.Mutex("forced")).AcquireAsync(TimeSpan.Zero);
     }
 

@@ -6,14 +6,15 @@ namespace RedisLocking.Tests.Timing;
 [Tier.Unit]
 public sealed class MonotonicClockTests(RedisServerFixture redis)
 {
-    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(10), Day = TimeSpan.FromDays(1);
+    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
     private readonly ManualTime _machine = new();
 
     [Fact]
     public void Changing_only_the_date_of_a_custom_clock_does_not_advance_monotonic_time()
     {
-        var time = new Calendar(_machine);
+        var time = new CustomDateProvider(_machine);
         var clock = new MonotonicClock(time, _machine);
 
         time.Today += Day;
@@ -25,7 +26,7 @@ public sealed class MonotonicClockTests(RedisServerFixture redis)
     [Fact]
     public void Machine_suspension_is_detected_with_a_custom_clock()
     {
-        var clock = new MonotonicClock(new Calendar(_machine), _machine);
+        var clock = new MonotonicClock(new CustomDateProvider(_machine), _machine);
 
         _machine.StepWallClock(Day);
         _machine.Advance(Moment);
@@ -37,7 +38,7 @@ public sealed class MonotonicClockTests(RedisServerFixture redis)
     [Tier.System]
     public async Task Changing_only_the_date_of_a_custom_clock_loses_no_lease()
     {
-        var time = new Calendar(TimeProvider.System);
+        var time = new CustomDateProvider(TimeProvider.System);
         var options = new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = Providers.NewPrefix() };
         options.OperationDeadline = TestTimeouts.ServerCall;
         await using var locks = new RedisLockProvider(options, time);
@@ -50,7 +51,7 @@ public sealed class MonotonicClockTests(RedisServerFixture redis)
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
-    private sealed class Calendar(TimeProvider machine) : TimeProvider
+    private sealed class CustomDateProvider(TimeProvider machine) : TimeProvider
     {
         public DateTimeOffset Today { get; set; } = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
 

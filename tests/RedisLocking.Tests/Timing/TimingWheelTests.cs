@@ -32,10 +32,10 @@ public sealed class TimingWheelTests : IDisposable
     public void Scheduled_entry_fires_never_early_and_at_most_one_slot_late(double milliseconds)
     {
         var due = TimeSpan.FromMilliseconds(milliseconds);
-        var entry = new Entry(_clock);
+        var entry = new RecordingEntry(_clock);
         _wheel.Schedule(entry, due);
 
-        Run(due + TimeSpan.FromMilliseconds(6));
+        Advance(due + TimeSpan.FromMilliseconds(6));
 
         var called = entry.Calls.ShouldHaveSingleItem();
         called.ShouldBeGreaterThanOrEqualTo(due);
@@ -45,24 +45,24 @@ public sealed class TimingWheelTests : IDisposable
     [Fact]
     public void Rescheduling_an_entry_moves_it()
     {
-        var entry = new Entry(_clock);
+        var entry = new RecordingEntry(_clock);
         _wheel.Schedule(entry, TimeSpan.FromMilliseconds(20));
         _wheel.Schedule(entry, TimeSpan.FromMilliseconds(100));
 
-        Run(TimeSpan.FromMilliseconds(50));
+        Advance(TimeSpan.FromMilliseconds(50));
         entry.Calls.ShouldBeEmpty();
-        Run(TimeSpan.FromMilliseconds(60));
+        Advance(TimeSpan.FromMilliseconds(60));
         entry.Calls.ShouldHaveSingleItem();
     }
 
     [Fact]
     public void Entry_that_reschedules_itself_in_OnDue_fires_again()
     {
-        var entry = new Entry(_clock);
-        entry.Then = () => _wheel.Schedule(entry, _clock.Now + TimeSpan.FromMilliseconds(10));
+        var entry = new RecordingEntry(_clock);
+        entry.Callback = () => _wheel.Schedule(entry, _clock.Now + TimeSpan.FromMilliseconds(10));
         _wheel.Schedule(entry, TimeSpan.FromMilliseconds(10));
 
-        Run(TimeSpan.FromMilliseconds(101));
+        Advance(TimeSpan.FromMilliseconds(101));
 
         entry.Calls.Count.ShouldBe(10);
     }
@@ -70,13 +70,13 @@ public sealed class TimingWheelTests : IDisposable
     [Fact]
     public void Canceling_an_entry_does_not_affect_others_in_its_slot()
     {
-        var entries = Enumerable.Range(0, 3).Select(_ => new Entry(_clock)).ToArray();
+        var entries = Enumerable.Range(0, 3).Select(_ => new RecordingEntry(_clock)).ToArray();
         foreach (var entry in entries)
             _wheel.Schedule(entry, TimeSpan.FromMilliseconds(20));
 
         _wheel.Cancel(entries[1]);
         _wheel.Cancel(entries[1]);
-        Run(TimeSpan.FromMilliseconds(30));
+        Advance(TimeSpan.FromMilliseconds(30));
 
         entries.Select(entry => entry.Calls.Count).ShouldBe([1, 0, 1]);
     }
@@ -85,8 +85,8 @@ public sealed class TimingWheelTests : IDisposable
     public void Random_schedules_and_cancellations_match_a_simple_model()
     {
         var random = new Random(20261121);
-        var entries = Enumerable.Range(0, 500).Select(_ => new Entry(_clock)).ToArray();
-        var expected = new Dictionary<Entry, TimeSpan>();
+        var entries = Enumerable.Range(0, 500).Select(_ => new RecordingEntry(_clock)).ToArray();
+        var expected = new Dictionary<RecordingEntry, TimeSpan>();
         for (var step = 0; step < 5_000; step++)
         {
             var entry = entries[random.Next(entries.Length)];
@@ -103,7 +103,7 @@ public sealed class TimingWheelTests : IDisposable
             }
         }
 
-        Run(TimeSpan.FromMilliseconds(20_010));
+        Advance(TimeSpan.FromMilliseconds(20_010));
 
         foreach (var entry in entries)
         {
@@ -119,14 +119,14 @@ public sealed class TimingWheelTests : IDisposable
     public void Wheel_arms_one_timer_for_any_number_of_entries_and_none_when_empty()
     {
         _time.ArmedTimers.ShouldBe(0);
-        var entries = Enumerable.Range(0, 1_000).Select(_ => new Entry(_clock)).ToArray();
+        var entries = Enumerable.Range(0, 1_000).Select(_ => new RecordingEntry(_clock)).ToArray();
         foreach (var (index, entry) in entries.Index())
             _wheel.Schedule(entry, TimeSpan.FromMilliseconds(index * 7));
         _time.ArmedTimers.ShouldBe(1);
 
         foreach (var entry in entries)
             _wheel.Cancel(entry);
-        Run(TimeSpan.FromMilliseconds(100));
+        Advance(TimeSpan.FromMilliseconds(100));
 
         _time.ArmedTimers.ShouldBe(0);
     }
@@ -134,7 +134,7 @@ public sealed class TimingWheelTests : IDisposable
     [Fact]
     public void Entries_returns_the_currently_scheduled_entries()
     {
-        var entries = Enumerable.Range(0, 3).Select(_ => new Entry(_clock)).ToArray();
+        var entries = Enumerable.Range(0, 3).Select(_ => new RecordingEntry(_clock)).ToArray();
         foreach (var entry in entries)
             _wheel.Schedule(entry, TimeSpan.FromMilliseconds(20));
         _wheel.Cancel(entries[1]);
@@ -145,32 +145,32 @@ public sealed class TimingWheelTests : IDisposable
     [Fact]
     public void Disposed_wheel_fires_no_entries_and_rejects_new_ones()
     {
-        var entry = new Entry(_clock);
+        var entry = new RecordingEntry(_clock);
         _wheel.Schedule(entry, TimeSpan.FromMilliseconds(20)).ShouldBeTrue();
 
         _wheel.Dispose();
 
         _wheel.Schedule(entry, TimeSpan.FromMilliseconds(20)).ShouldBeFalse();
-        Run(TimeSpan.FromMilliseconds(100));
+        Advance(TimeSpan.FromMilliseconds(100));
         entry.Calls.ShouldBeEmpty();
     }
 
-    private void Run(TimeSpan by) => _time.Advance(by);
+    private void Advance(TimeSpan by) => _time.Advance(by);
 
-    private sealed class Entry(MonotonicClock clock) : IScheduled
+    private sealed class RecordingEntry(MonotonicClock clock) : IScheduled
     {
         private WheelLinks _links;
 
         public List<TimeSpan> Calls { get; } = [];
 
-        public Action? Then { get; set; }
+        public Action? Callback { get; set; }
 
         ref WheelLinks IScheduled.Links => ref _links;
 
         public void OnDue()
         {
             Calls.Add(clock.Now);
-            Then?.Invoke();
+            Callback?.Invoke();
         }
     }
 }

@@ -8,12 +8,14 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{order:42}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     // B's clock is frozen, so its polls and timeout occur only when a test advances it. C's clock is also frozen, so C can be served only by a
     // message, not by the expiration of a handoff window.
     private readonly ManualTime _time = new();
-    private Peer _a = null!, _b = null!, _c = null!;
+    private Peer _a = null!;
+    private Peer _b = null!;
+    private Peer _c = null!;
 
     public override async ValueTask InitializeAsync()
     {
@@ -28,7 +30,7 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
     {
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var leaving = _b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
+        var leaving = _b.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
         var next = await HandOffWithoutMessageAsync(holder);
 
         await cancellation.CancelAsync();
@@ -55,7 +57,7 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
     {
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var leaving = await _b.JoinSlowlyAsync(() => _b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token));
+        var leaving = await _b.JoinSlowlyAsync(() => _b.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token));
         var next = await HandOffWithoutMessageAsync(holder);
         _time.Advance(TimeSpan.FromMilliseconds(300));
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PTTL", Key)).Number > 5_000, "the poll has extended the lock to the full TTL");
@@ -99,8 +101,8 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
     {
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var leaving = _b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
-        var nextLocal = _b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var leaving = _b.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
+        var nextLocal = _b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         var competitor = await HandOffWithoutMessageAsync(holder);
 
         await cancellation.CancelAsync();
@@ -120,7 +122,7 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
     {
         await using var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var leaving = _c.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
+        var leaving = _c.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
         await Server.UntilQueuedAsync(Key);
         await _c.CutOffAsync();
 
@@ -137,7 +139,7 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
     private async Task<Task<ILockLease>> HandOffWithoutMessageAsync(ILockLease holder)
     {
         await _b.UntilJoinedAsync();
-        var next = _c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var next = _c.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Server.UntilQueuedAsync(Key, entries: 2);
         _b.Network.HoldReplies();
         await holder.DisposeAsync();
@@ -155,7 +157,7 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
         {
         }
 
-        await Eventually.BecomesTrueAsync(() => _b.Locks.SweepCount == 0, "nothing is swept");
+        await Eventually.BecomesTrueAsync(() => _b.Locks.SweepCount == 0, "no sweep is pending");
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await Server.KeysAsync()).ShouldBe(["locks:token"]);

@@ -9,10 +9,11 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{order:42}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromHours(1);
+    private static readonly TimeSpan LongWait = TimeSpan.FromHours(1);
 
     private readonly ManualTime _time = new();
-    private Peer _a = null!, _b = null!;
+    private Peer _a = null!;
+    private Peer _b = null!;
 
     public override async ValueTask InitializeAsync()
     {
@@ -46,7 +47,7 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
         var held = new LeaseOptions { Ttl = TimeSpan.FromMinutes(10), MaxHold = TimeSpan.FromMinutes(10) };
         var lost = await _b.Locks.Mutex("order:42", held).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var waiting = _b.Locks.Mutex("order:42", held).AcquireAsync(Long, cancellation.Token).AsTask();
+        var waiting = _b.Locks.Mutex("order:42", held).AcquireAsync(LongWait, cancellation.Token).AsTask();
 
         // Load only the leave script, so that the join fails with NOSCRIPT and must be resent.
         await Server.CliAsync("SCRIPT", "FLUSH");
@@ -61,10 +62,10 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
         await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the leave was sent before the join ran");
 
-        var run = await Server.ScriptsRunAsync();
+        var scriptsRun = await Server.ScriptsRunAsync();
         _b.Network.PassReplies();
 
-        await Server.UntilScriptRunAsync(run);
+        await Server.UntilScriptRunAsync(scriptsRun);
         await Server.UntilQueuedAsync(Key, entries: 0);
         (await Server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan(570_000, "the queue entry was removed and did not expire");
         (await Server.CliAsync("GET", Key)).Text!.TrimEnd('+').ShouldBe(lost.LeaseId);

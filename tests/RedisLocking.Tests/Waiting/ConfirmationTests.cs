@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>A reply from Redis confirms only the entry that it refers to, as of the time its request was sent.</summary>
+/// <summary>Verifies that a reply from Redis confirms only the entry that it refers to, as of the time its request was sent.</summary>
 [Tier.Redis]
 public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeersTestBase(redis)
 {
@@ -99,7 +99,7 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeersTestBa
     {
         peer.Network.HoldReplies();
         var first = WaitAsync(peer, "mutex");
-        var second = CreateLock(peer, "mutex").AcquireAsync(Long, cancellation).AsTask().WithTestTimeout();
+        var second = CreateLock(peer, "mutex").AcquireAsync(LongWait, cancellation).AsTask().WithTestTimeout();
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", Key)).Number == 1, "Redis has granted the mutex");
         var counter = await ReadTokenCounterAsync();
 

@@ -8,25 +8,25 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
 {
     private const string Key = "locks:{order:42}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     // The clock of a dead process is frozen, so the process never polls, regardless of the load on the test machine.
-    private readonly ManualTime _stopped = new();
+    private readonly ManualTime _deadProcessTime = new();
 
     // A live process with a frozen clock can be served only by a message.
-    private readonly ManualTime _listening = new();
+    private readonly ManualTime _liveProcessTime = new();
 
     [Fact]
     public async Task First_waiter_that_died_before_the_release_is_skipped_immediately()
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
-        await using var b = await Peer.OpenAsync(server, time: _stopped);
-        await using var c = await Peer.OpenAsync(server, time: _listening);
+        await using var b = await Peer.OpenAsync(server, time: _deadProcessTime);
+        await using var c = await Peer.OpenAsync(server, time: _liveProcessTime);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        _ = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        _ = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await b.UntilJoinedAsync();
-        var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var next = c.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         var entries = await server.UntilQueuedAsync(Key, entries: 2);
         await b.CutOffAsync();
         await server.UntilUnsubscribedAsync(b);
@@ -45,9 +45,9 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
-        await using var b = await Peer.OpenAsync(server, time: _stopped);
+        await using var b = await Peer.OpenAsync(server, time: _deadProcessTime);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        _ = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        _ = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await b.UntilJoinedAsync();
         await b.CutOffAsync();
         await server.UntilUnsubscribedAsync(b);
@@ -62,12 +62,12 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
     {
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
-        await using var b = await Peer.OpenAsync(server, time: _stopped);
+        await using var b = await Peer.OpenAsync(server, time: _deadProcessTime);
         await using var c = await Peer.OpenAsync(server);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        _ = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        _ = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await b.UntilJoinedAsync();
-        var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var next = c.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await server.UntilQueuedAsync(Key, entries: 2);
 
         b.Network.HoldReplies();

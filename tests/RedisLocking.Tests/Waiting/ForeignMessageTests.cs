@@ -6,7 +6,7 @@ namespace RedisLocking.Tests.Waiting;
 [Tier.Redis]
 public sealed class ForeignMessageTests(RedisServerFixture redis)
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     private readonly string _prefix = Providers.NewPrefix();
 
@@ -22,7 +22,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
         var key = $"{_prefix}:{{{escaped}}}";
         var id = await SendHandoffAsync(peer, key);
 
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, $"the grant of {id} was released");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, $"the handoff to {id} was released");
 
         await using var lease = await peer.Locks.Mutex(name).TryAcquireAsync().WithTestTimeout();
         lease.ShouldNotBeNull();
@@ -36,7 +36,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
         var key = $"{_prefix}:{{order:42}}";
         var id = $"v1/x/1/{peer.Random}/999";
         await Server.CliAsync("SET", key, id, "PX", "60000");
-        var waiting = next.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = next.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Server.UntilQueuedAsync(key);
 
         await Server.CliAsync("PUBLISH", peer.WakeChannel, $"v1 5 1000 {id} {key}");
@@ -72,7 +72,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
     [InlineData("v1 5 1000 ID PREFIX")]
     [InlineData("v1 5 1000 ID PREFIX:token")]
     [InlineData("v1 5 1000 ID PREFIX:{}")]
-    [InlineData("v1 5 1000 ID somebody-elses-key-that-is-longer-than-the-prefix")]
+    [InlineData("v1 5 1000 ID a-foreign-lock-key-that-is-longer-than-the-prefix")]
     public async Task Malformed_handoff_message_is_ignored(string message)
     {
         await using var peer = await Peer.OpenAsync(Server, _prefix);
@@ -93,7 +93,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
     {
         var key = $"{_prefix}:{{{Guid.NewGuid():N}}}";
         await SendHandoffAsync(peer, key);
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, "a later grant was released");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, "a later handoff was released");
     }
 
     private async Task<string> SendHandoffAsync(Peer peer, string key)

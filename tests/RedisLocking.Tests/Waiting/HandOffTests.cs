@@ -7,7 +7,7 @@ namespace RedisLocking.Tests.Waiting;
 [Tier.Redis]
 public sealed class HandOffTests(RedisServerFixture redis)
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     private readonly string _prefix = Providers.NewPrefix();
 
@@ -22,7 +22,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
         var time = new ManualTime(); // With a frozen clock, B doesn't poll, so only the message can serve it.
         await using var b = await Peer.OpenAsync(Server, _prefix, time: time);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await b.UntilJoinedAsync();
 
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -41,7 +41,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await using var a = await Peer.OpenAsync(Server, _prefix, WithChannelPrefix);
         await using var b = await Peer.OpenAsync(Server, _prefix, WithChannelPrefix, new ManualTime()); // With a frozen clock, B doesn't poll.
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await b.UntilJoinedAsync();
 
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -62,11 +62,12 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await using (var first = await b.Mutex("first").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
         {
             var channel = $"{_prefix}:wake:{first.LeaseId.Split('/')[3]}";
-            await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "it listens");
+            await Eventually.BecomesTrueAsync(
+                async () => (await Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the provider is subscribed");
         }
 
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = b.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Server.UntilQueuedAsync(Key);
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
@@ -81,7 +82,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await using var a = await OpenAsync();
         await using var b = await OpenAsync();
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Server.UntilQueuedAsync(Key);
 
         var startedAt = TimeProvider.System.GetTimestamp();
@@ -109,7 +110,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
             for (var index = 1; index < 5; index++)
             {
                 waiters.Add(WaitAndLeaveAsync(index));
-                await Server.UntilQueuedAsync(Key, index);
+                await Server.UntilQueuedAsync(Key, entries: index);
             }
 
             await holder.DisposeAsync();
@@ -121,7 +122,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
 
             async Task WaitAndLeaveAsync(int peer)
             {
-                await using var lease = await peers[peer].Locks.Mutex("order:42").AcquireAsync(Long);
+                await using var lease = await peers[peer].Locks.Mutex("order:42").AcquireAsync(LongWait);
                 served.Add((peer, lease.FencingToken));
             }
         }
@@ -140,10 +141,10 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await using var c = await OpenAsync();
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var first = b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
-        var nextLocal = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var first = b.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
+        var nextLocal = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Server.UntilQueuedAsync(Key);
-        var competitor = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var competitor = c.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         var entries = await Server.UntilQueuedAsync(Key, entries: 2);
 
         await cancellation.CancelAsync();
@@ -167,7 +168,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await using var b = await OpenAsync();
         await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
+        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
         await Server.UntilQueuedAsync(Key);
 
         await cancellation.CancelAsync();

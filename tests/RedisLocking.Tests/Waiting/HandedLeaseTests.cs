@@ -58,7 +58,11 @@ public sealed class HandedLeaseTests : LostReplyTestBase
     {
         var time = new ManualTime();
         var maxHold = TimeSpan.FromSeconds(10);
-        await using var peer = await Peer.OpenAsync(Server, configure: options => (options.MaxHold, options.LocalPassBudget) = (maxHold, maxHold), time: time);
+        await using var peer = await Peer.OpenAsync(Server, time: time, configure: options =>
+        {
+            options.MaxHold = maxHold;
+            options.LocalPassBudget = maxHold;
+        });
         var holder = await Others.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var first = peer.Locks.Mutex("job").AcquireAsync(Ttl).AsTask();
         var second = peer.Locks.Mutex("job").AcquireAsync(Ttl).AsTask();

@@ -10,9 +10,10 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{order:42}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
-    private Peer _a = null!, _b = null!;
+    private Peer _a = null!;
+    private Peer _b = null!;
 
     public override async ValueTask InitializeAsync()
     {
@@ -26,7 +27,7 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
     {
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var late = _b.Network.DetainNextRequestContaining($"{Key}:queue");
-        var waiting = _b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = _b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await late.Caught.WithTestTimeout();
         await Server.UntilQueuedAsync(Key);
         await holder.DisposeAsync();
@@ -42,7 +43,7 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var late = _b.Network.DetainNextRequestContaining($"{Key}:queue");
-        var waiting = _b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
+        var waiting = _b.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
         await late.Caught.WithTestTimeout();
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
@@ -57,7 +58,7 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
     {
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var late = _b.Network.DetainNextRequestContaining($"{Key}:queue");
-        var waiting = _b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = _b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await late.Caught.WithTestTimeout();
         var queuedId = (await Server.UntilQueuedAsync(Key))[0];
 
@@ -72,13 +73,13 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
 
     private async Task ShouldAcquireAndBeSweptAsync(DetainedRequest late)
     {
-        var before = await LastTokenAsync();
+        var before = await GetLastTokenAsync();
         await late.DeliverAsync().WithTestTimeout();
 
         // A token was issued, so the late join acquired the lock. Its TTL is an hour, so only the sweep can free it.
-        (await LastTokenAsync()).ShouldBeGreaterThan(before);
+        (await GetLastTokenAsync()).ShouldBeGreaterThan(before);
         await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock was released");
     }
 
-    private async Task<long> LastTokenAsync() => (await Server.CliAsync("GET", "locks:token")).Number;
+    private async Task<long> GetLastTokenAsync() => (await Server.CliAsync("GET", "locks:token")).Number;
 }

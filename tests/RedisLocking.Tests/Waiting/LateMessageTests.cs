@@ -10,7 +10,7 @@ public sealed class LateMessageTests
 {
     private const string Key = "locks:{order:42}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     [Fact]
     public async Task Handoff_message_that_arrives_after_the_handoff_window_grants_no_lease()
@@ -20,7 +20,7 @@ public sealed class LateMessageTests
         await using var b = await Peer.OpenAsync(server);
         await using var c = await Peer.OpenAsync(server);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var late = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var late = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await server.UntilQueuedAsync(Key);
         b.Network.HoldReplies();
         await server.UntilScriptRunAsync();
@@ -28,10 +28,10 @@ public sealed class LateMessageTests
         await server.UntilHeldByAsync(Key, b);
 
         // B's handoff window expires while its message is still in flight, and C acquires the lock.
-        var other = await c.Locks.Mutex("order:42").AcquireAsync(Long).WithTestTimeout();
+        var other = await c.Locks.Mutex("order:42").AcquireAsync(LongWait).WithTestTimeout();
         b.Network.PassReplies();
 
-        await Eventually.BecomesTrueAsync(() => b.Measured.Sum("redislocking.claims.expired", "redislocking.lock.kind=mutex") == 1, "the late message came");
+        await Eventually.BecomesTrueAsync(() => b.Measured.Sum("redislocking.claims.expired", "redislocking.lock.kind=mutex") == 1, "the late message arrived");
         await server.UntilQueuedAsync(Key);
         late.IsCompleted.ShouldBeFalse();
         other.ThrowIfLost();
@@ -48,8 +48,8 @@ public sealed class LateMessageTests
         var time = new ManualTime();
         await using var b = await Peer.OpenAsync(server, time: time);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var first = await b.JoinSlowlyAsync(() => b.Locks.Mutex("order:42").AcquireAsync(Long));
-        var second = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var first = await b.JoinSlowlyAsync(() => b.Locks.Mutex("order:42").AcquireAsync(LongWait));
+        var second = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         b.Network.HoldReplies();
         await holder.DisposeAsync();
 

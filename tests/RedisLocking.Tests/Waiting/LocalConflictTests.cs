@@ -12,7 +12,8 @@ public sealed class LocalConflictTests : DedicatedRedisTestBase
 
     // With a frozen clock, no poll or renewal becomes due, so every command is caused by the call under test.
     private readonly ManualTime _time = new();
-    private Peer _here = null!, _elsewhere = null!;
+    private Peer _here = null!;
+    private Peer _elsewhere = null!;
 
     public override async ValueTask InitializeAsync()
     {
@@ -86,13 +87,14 @@ public sealed class LocalConflictTests : DedicatedRedisTestBase
     [Fact]
     public async Task Duplicates_during_the_first_attempt_share_its_failure()
     {
-        await Server.CliAsync("RPUSH", Key, "somebody's list");
+        await Server.CliAsync("RPUSH", Key, "foreign list");
 
         var (duplicates, requests) = await AcquireConcurrentlyAsync(50);
 
         requests.ShouldBe(1);
         foreach (var duplicate in duplicates)
-            (await Should.ThrowAsync<LockUnavailableException>(() => duplicate.WithTestTimeout())).Message.ShouldContain("holds what this version did not write");
+            (await Should.ThrowAsync<LockUnavailableException>(() => duplicate.WithTestTimeout()))
+                .Message.ShouldContain("holds what this version did not write");
     }
 
     [Fact]

@@ -6,7 +6,7 @@ namespace RedisLocking.Tests.Waiting;
 [Tier.System]
 public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHelper output)
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     private readonly string _prefix = Providers.NewPrefix();
 
@@ -33,7 +33,7 @@ public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHe
 
         async Task WaitAndLeaveAsync(Peer peer)
         {
-            await using var lease = await peer.Locks.Mutex("order:42").AcquireAsync(Long);
+            await using var lease = await peer.Locks.Mutex("order:42").AcquireAsync(LongWait);
             served.Add(peer);
 
             // Except on the last turn, end the turn only after the other process, which is served next, has rejoined the queue.
@@ -43,34 +43,35 @@ public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHe
     }
 
     [Fact]
-    public async Task A_process_is_served_while_64_workers_of_another_one_loop()
+    public async Task Process_is_served_while_64_workers_of_another_process_keep_acquiring_the_lock()
     {
         await using var busy = await OpenAsync(budget: null);
         await using var other = await OpenAsync(budget: null);
         using var stop = new CancellationTokenSource();
-        var grants = 0;
+        var acquisitions = 0;
         var workers = Enumerable.Range(0, 64).Select(_ => Task.Run(LoopAsync)).ToArray();
-        await Eventually.BecomesTrueAsync(() => Volatile.Read(ref grants) > 64, "the workers loop");
-        var longest = TimeSpan.Zero;
+        await Eventually.BecomesTrueAsync(() => Volatile.Read(ref acquisitions) > 64, "the workers loop");
+        var maxWait = TimeSpan.Zero;
         for (var round = 0; round < 20; round++)
         {
             var startedAt = TimeProvider.System.GetTimestamp();
-            await using var lease = await other.Locks.Mutex("order:42").AcquireAsync(Long).WithTestTimeout();
+            await using var lease = await other.Locks.Mutex("order:42").AcquireAsync(LongWait).WithTestTimeout();
             var waited = TimeProvider.System.GetElapsedTime(startedAt);
-            longest = waited > longest ? waited : longest;
+            if (waited > maxWait)
+                maxWait = waited;
         }
 
         await stop.CancelAsync();
         await Task.WhenAll(workers).WithTestTimeout();
-        output.WriteLine($"waited {longest.TotalMilliseconds:0} ms at most, during {grants} competing acquisitions");
-        longest.ShouldBeLessThan(TimeSpan.FromSeconds(5));
+        output.WriteLine($"waited {maxWait.TotalMilliseconds:0} ms at most, during {acquisitions} competing acquisitions");
+        maxWait.ShouldBeLessThan(TimeSpan.FromSeconds(5));
 
         async Task LoopAsync()
         {
             while (!stop.IsCancellationRequested)
             {
-                await using var lease = await busy.Locks.Mutex("order:42").AcquireAsync(Long);
-                grants++;
+                await using var lease = await busy.Locks.Mutex("order:42").AcquireAsync(LongWait);
+                acquisitions++;
             }
         }
     }

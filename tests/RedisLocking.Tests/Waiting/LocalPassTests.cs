@@ -8,7 +8,7 @@ namespace RedisLocking.Tests.Waiting;
 [Tier.Redis]
 public sealed class LocalPassTests(RedisServerFixture redis)
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     private readonly string _prefix = Providers.NewPrefix();
 
@@ -20,7 +20,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     [InlineData(50, 1)]
     [InlineData(600, 1)]
     [InlineData(2500, 2)]
-    public async Task Local_waiters_are_served_in_order_with_one_token_request_per_2048_waiters(int count, int topUps)
+    public async Task Local_waiters_are_served_in_order_with_one_token_request_per_2048_waiters(int count, int tokenRequests)
     {
         await using var here = await OpenAsync();
         var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
@@ -32,7 +32,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
         await Task.WhenAll(waiters).WithTestTimeout();
 
         // Expect one token request per 2,048 waiters, plus the final release. The two extra calls allow for renewals if this takes 10 s.
-        (here.Network.ScriptCalls - before).ShouldBeInRange(topUps + 1, topUps + 3);
+        (here.Network.ScriptCalls - before).ShouldBeInRange(tokenRequests + 1, tokenRequests + 3);
         served.Select(turn => turn.Waiter).ShouldBe(Enumerable.Range(0, count));
         FencingToken[] tokens = [holder.FencingToken, .. served.Select(turn => turn.Token)];
         tokens.ShouldBeInOrder(SortDirection.Ascending);
@@ -44,7 +44,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
 
         async Task WaitAndLeaveAsync(int waiter)
         {
-            await using var lease = await here.Locks.Mutex("order:42").AcquireAsync(Long);
+            await using var lease = await here.Locks.Mutex("order:42").AcquireAsync(LongWait);
             served.Add((waiter, lease.FencingToken, lease.LeaseId));
         }
     }
@@ -57,13 +57,13 @@ public sealed class LocalPassTests(RedisServerFixture redis)
         var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiters = Enumerable.Range(0, 10).Select(async _ =>
         {
-            await using var passed = await here.Locks.Mutex("order:42").AcquireAsync(Long);
+            await using var passed = await here.Locks.Mutex("order:42").AcquireAsync(LongWait);
             return passed.FencingToken;
         }).ToArray();
         await holder.DisposeAsync();
         var tokens = await Task.WhenAll(waiters).WithTestTimeout();
 
-        await using var lease = await elsewhere.Locks.Mutex("order:42").AcquireAsync(Long).WithTestTimeout();
+        await using var lease = await elsewhere.Locks.Mutex("order:42").AcquireAsync(LongWait).WithTestTimeout();
 
         lease.FencingToken.ShouldBeGreaterThan(tokens.Max());
     }
@@ -73,7 +73,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     {
         await using var here = await OpenAsync();
         var passed = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = here.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = here.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         (await passed.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await using var lease = await waiting.WithTestTimeout();
 
@@ -94,12 +94,13 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     {
         await using var here = await OpenAsync(options => options.Ttl = TimeSpan.FromSeconds(2));
         var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = here.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = here.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await holder.DisposeAsync();
         await using var lease = await waiting.WithTestTimeout();
 
         await Eventually.BecomesTrueAsync(
-            () => here.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed") >= 6, "it was renewed for two TTLs");
+            () => here.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed") >= 6,
+            "the lease was renewed for two TTLs");
 
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -110,8 +111,8 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     {
         await using var here = await OpenAsync();
         var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var longer = here.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromMinutes(10) }).AcquireAsync(Long).AsTask();
-        var shorter = here.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromSeconds(5) }).AcquireAsync(Long).AsTask();
+        var longer = here.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromMinutes(10) }).AcquireAsync(LongWait).AsTask();
+        var shorter = here.Locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromSeconds(5) }).AcquireAsync(LongWait).AsTask();
 
         await holder.DisposeAsync();
 
@@ -135,7 +136,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     {
         await using var here = await OpenAsync();
         var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var limited = here.Locks.Mutex("order:42", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) }).AcquireAsync(Long).AsTask();
+        var limited = here.Locks.Mutex("order:42", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) }).AcquireAsync(LongWait).AsTask();
 
         await holder.DisposeAsync();
 
@@ -152,7 +153,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
         var maxHold = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) };
         await using var here = await OpenAsync();
         var holder = await here.Locks.Mutex("order:42", maxHold).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = here.Locks.Mutex("order:42", maxHold).AcquireAsync(Long).AsTask();
+        var waiting = here.Locks.Mutex("order:42", maxHold).AcquireAsync(LongWait).AsTask();
         await Task.Delay(TimeSpan.FromSeconds(1));
         var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();

@@ -12,14 +12,15 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
 {
     private const string Name = "order:42";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     // Renewals occur every 20 minutes, so a holder that detects the loss sooner must have been notified.
     private static readonly TimeSpan Ttl = TimeSpan.FromHours(1);
 
     private readonly ManualTime _time = new();
 
-    private Peer _staging = null!, _production = null!;
+    private Peer _staging = null!;
+    private Peer _production = null!;
 
     public override async ValueTask InitializeAsync()
     {
@@ -33,17 +34,17 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
     [Fact]
     public async Task Release_wakes_only_the_waiter_in_its_own_database()
     {
-        var staged = await _staging.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var real = await _production.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var stagingHolder = await _staging.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var productionHolder = await _production.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await using var waiter = await OpenAsync(database: 2, _time); // With a frozen clock, only a message can serve it.
-        var waiting = waiter.Locks.Mutex(Name).AcquireAsync(Long).AsTask();
+        var waiting = waiter.Locks.Mutex(Name).AcquireAsync(LongWait).AsTask();
         await waiter.UntilJoinedAsync();
 
-        (await staged.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await stagingHolder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await _production.Locks.Administration.FindAsync(Name).WithTestTimeout())!.Waiters.ShouldBe(1);
         waiting.IsCompleted.ShouldBeFalse();
 
-        (await real.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await productionHolder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await using var next = await waiting.WithTestTimeout();
         waiter.HandOffs("remote").ShouldBe(1);
     }
@@ -52,32 +53,32 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
     public async Task Forced_release_revokes_only_the_lease_in_its_own_database(string kind)
     {
-        await using var staged = await _staging.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await using var real = await _production.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var stagingHolder = await _staging.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var productionHolder = await _production.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         (await _staging.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();
 
-        await staged.Lost.WaitForCancellationAsync();
+        await stagingHolder.Lost.WaitForCancellationAsync();
         await DrainProductionMessagesAsync();
-        real.ThrowIfLost();
+        productionHolder.ThrowIfLost();
         (await _production.Locks.Administration.FindAsync(Name).WithTestTimeout()).ShouldNotBeNull();
     }
 
     [Fact]
     public async Task Election_is_led_and_observed_only_in_its_own_database()
     {
-        await using var staged = await _staging.Locks.Election(Name).CampaignAsync("staged").WithTestTimeout();
-        await using var real = await _production.Locks.Election(Name).CampaignAsync("real").WithTestTimeout();
+        await using var stagingHolder = await _staging.Locks.Election(Name).CampaignAsync("staged").WithTestTimeout();
+        await using var productionHolder = await _production.Locks.Election(Name).CampaignAsync("real").WithTestTimeout();
         await using var observed = _production.Locks.Election(Name).ObserveAsync().GetAsyncEnumerator();
         (await observed.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
         observed.Current.Leader!.Value.ShouldBe("real");
 
-        await staged.ProclaimAsync("staged again").AsTask().WithTestTimeout();
+        await stagingHolder.ProclaimAsync("staged again").AsTask().WithTestTimeout();
         await _staging.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout();
-        await staged.Lost.WaitForCancellationAsync();
+        await stagingHolder.Lost.WaitForCancellationAsync();
         await DrainProductionMessagesAsync();
-        real.ThrowIfLost();
-        await real.ProclaimAsync("real again").AsTask().WithTestTimeout();
+        productionHolder.ThrowIfLost();
+        await productionHolder.ProclaimAsync("real again").AsTask().WithTestTimeout();
 
         (await observed.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
         observed.Current.Leader!.Value.ShouldBe("real again");
@@ -87,20 +88,20 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
     [Tier.System]
     public async Task Closing_a_session_affects_only_its_own_database()
     {
-        var staged = await _staging.Locks.OpenSessionAsync(Ttl).AsTask().WithTestTimeout();
-        await using var real = await _production.Locks.OpenSessionAsync(Ttl).AsTask().WithTestTimeout();
-        await using var staged42 = await staged.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await using var staged43 = await staged.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await using var real42 = await real.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await using var real43 = await real.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var stagingHolder = await _staging.Locks.OpenSessionAsync(Ttl).AsTask().WithTestTimeout();
+        await using var productionHolder = await _production.Locks.OpenSessionAsync(Ttl).AsTask().WithTestTimeout();
+        await using var staging42 = await stagingHolder.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var staging43 = await stagingHolder.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var production42 = await productionHolder.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var production43 = await productionHolder.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await _staging.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout();
-        (await staged.CloseAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
+        (await stagingHolder.CloseAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
 
         await DrainProductionMessagesAsync();
-        real42.ThrowIfLost();
-        real43.ThrowIfLost();
-        real.Lost.IsCancellationRequested.ShouldBeFalse();
+        production42.ThrowIfLost();
+        production43.ThrowIfLost();
+        productionHolder.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
     /// <summary>Waits until production has received a new forced release, and therefore all previous ones.</summary>

@@ -8,7 +8,7 @@ namespace RedisLocking.Tests.Waiting;
 [Tier.Redis]
 public sealed class LossWithLocalWaitersTests(RedisServerFixture redis)
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     private readonly string _prefix = Providers.NewPrefix();
 
@@ -21,7 +21,7 @@ public sealed class LossWithLocalWaitersTests(RedisServerFixture redis)
     {
         await using var here = await OpenAsync();
         await using var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = here.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = here.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Server.CliAsync("DEL", Key);
 
         await using var lease = await waiting.WithTestTimeout();
@@ -41,7 +41,7 @@ public sealed class LossWithLocalWaitersTests(RedisServerFixture redis)
         await using var here = await OpenAsync();
         await using var elsewhere = await OpenAsync();
         await using var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = here.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = here.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Server.CliAsync("DEL", Key);
         var otherHolder = await elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
@@ -61,7 +61,7 @@ public sealed class LossWithLocalWaitersTests(RedisServerFixture redis)
         await using var here = await OpenAsync();
         await using var hung = await here.Locks.Mutex("order:42", options).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await using var lease = await here.Locks.Mutex("order:42", options).AcquireAsync(Long).WithTestTimeout();
+        await using var lease = await here.Locks.Mutex("order:42", options).AcquireAsync(LongWait).WithTestTimeout();
 
         Should.Throw<LockLostException>(hung.ThrowIfLost).Message.ShouldContain("maximum allowed time");
         lease.FencingToken.ShouldBeGreaterThan(hung.FencingToken);

@@ -8,7 +8,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
 {
     private const string Key = "locks:{order:42}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     [Fact]
     public async Task Waiter_whose_subscription_drops_right_before_the_release_rejoins_and_is_served()
@@ -18,7 +18,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         var time = new ManualTime();
         await using var b = await Peer.OpenAsync(server, time: time);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         var queuedId = (await server.UntilQueuedAsync(Key))[0];
         await b.UntilJoinedAsync();
 
@@ -47,7 +47,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         var queuedId = (await server.UntilQueuedAsync(Key))[0];
         await b.Network.RefuseConnectionsAsync();
         await server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
@@ -58,9 +58,9 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await holder.DisposeAsync();
 
         await using var lease = await waiting.WithTestTimeout();
-        Print("served after", startedAt);
+        LogElapsed("served after", startedAt);
         lease.LeaseId.ShouldBe(queuedId);
-        await Eventually.BecomesTrueAsync(() => b.HandOffs("promoted") == 1, "the grant was counted");
+        await Eventually.BecomesTrueAsync(() => b.HandOffs("promoted") == 1, "the handoff was counted");
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await server.UntilQueuedAsync(Key);
         b.Network.HoldReplies();
         await holder.DisposeAsync();
@@ -92,7 +92,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         var time = new ManualTime();
         await using var b = await Peer.OpenAsync(server, time: time);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         var queuedId = (await server.UntilQueuedAsync(Key))[0];
         await b.UntilJoinedAsync();
         await server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
@@ -104,7 +104,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
                 time.Advance(TimeSpan.FromMilliseconds(50));
                 return await server.IsSubscribedAsync(b);
             },
-            "the process listens on its wake channel");
+            "the process is subscribed to its wake channel");
 
         // From here on, B's clock is frozen again, so B no longer polls.
         await holder.DisposeAsync();
@@ -117,7 +117,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
     public async Task Subscription_that_was_dropped_without_the_client_noticing_is_restored()
     {
         await using var server = await RedisServer.StartAsync();
-        Assert.SkipWhen(await server.VersionAsync() < new Version(7, 0), "Before Redis 7.0, a user who loses the right to a channel keeps the subscription.");
+        Assert.SkipWhen(await server.VersionAsync() < new Version(7, 0), "Before Redis 7.0, revoking a channel permission keeps the subscription.");
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server);
         await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
@@ -139,7 +139,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
             "the client has stopped trying");
         await server.CliAsync("ACL", "SETUSER", "default", "allchannels");
         (await server.IsSubscribedAsync(b)).ShouldBeFalse();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
+        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
 
         await server.UntilSubscribedAsync(b);
         await cancellation.CancelAsync();
@@ -158,7 +158,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
             await using var operations = await server.ConnectAsync();
             var holder = await peers[0].Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
             var tokens = new List<FencingToken> { holder.FencingToken };
-            var inside = 0;
+            var holders = 0;
             var waiters = Enumerable.Range(0, 64).Select(index => WaitAndLeaveAsync(peers[index % 8])).ToArray();
             await server.UntilQueuedAsync(Key, entries: 7);
 
@@ -179,11 +179,11 @@ public sealed class LostMessageTests(ITestOutputHelper output)
 
             async Task WaitAndLeaveAsync(Peer peer)
             {
-                await using var lease = await peer.Locks.Mutex("order:42").AcquireAsync(Long);
-                Interlocked.Increment(ref inside).ShouldBe(1);
+                await using var lease = await peer.Locks.Mutex("order:42").AcquireAsync(LongWait);
+                Interlocked.Increment(ref holders).ShouldBe(1);
                 tokens.Add(lease.FencingToken);
                 await Task.Delay(5);
-                Interlocked.Decrement(ref inside).ShouldBe(0);
+                Interlocked.Decrement(ref holders).ShouldBe(0);
             }
         }
         finally
@@ -192,5 +192,5 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         }
     }
 
-    private void Print(string label, long since) => output.WriteLine($"{label} {TimeProvider.System.GetElapsedTime(since).TotalMilliseconds:0} ms");
+    private void LogElapsed(string label, long since) => output.WriteLine($"{label} {TimeProvider.System.GetElapsedTime(since).TotalMilliseconds:0} ms");
 }

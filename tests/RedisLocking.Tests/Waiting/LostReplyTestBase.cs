@@ -16,7 +16,11 @@ public abstract class LostReplyTestBase : DedicatedRedisTestBase
     {
         await base.InitializeAsync();
         Others = DisposeAfterTest(await Peer.OpenAsync(Server));
-        Peer = DisposeAfterTest(await Peer.OpenAsync(Server, configure: options => (options.Ttl, options.OperationDeadline) = (Ttl, TimeSpan.FromSeconds(8))));
+        Peer = DisposeAfterTest(await Peer.OpenAsync(Server, configure: options =>
+        {
+            options.Ttl = Ttl;
+            options.OperationDeadline = TimeSpan.FromSeconds(8);
+        }));
     }
 
 }

@@ -7,7 +7,7 @@ namespace RedisLocking.Tests.Waiting;
 [Tier.System]
 public sealed class MissingPermissionTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(5);
 
     // Commands that are needed for waiting, connecting, and inspecting locks, but not for a release or renewal.
     private static readonly string[] UnrelatedCommands = ["info", "subscribe", "unsubscribe", "scan", "zcount", "zrangebyscore"];
@@ -30,15 +30,15 @@ public sealed class MissingPermissionTests : IAsyncLifetime
     {
         await using var a = Providers.Open(_redis.Server);
         await using var b = Providers.Open(_redis.Server);
-        await using var sessionOfA = await a.OpenSessionAsync(Long).AsTask().WithTestTimeout();
-        await using var sessionOfB = await b.OpenSessionAsync(Long).AsTask().WithTestTimeout();
-        foreach (var missing in Commands())
+        await using var sessionOfA = await a.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
+        await using var sessionOfB = await b.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
+        foreach (var missing in GetRequiredCommands())
         {
             var name = $"without {missing}";
             var holder = await AcquireAsync(a, sessionOfA, kind, name).WithTestTimeout();
             var waiting = AcquireAsync(b, sessionOfB, kind == "reader" ? "writer" : kind, name);
             await Eventually.BecomesTrueAsync(
-                async () => (await _redis.Administrator.SendAsync("EXISTS", $"locks:{{{name}}}:queue")).Number == 1, "the other one waits");
+                async () => (await _redis.Administrator.SendAsync("EXISTS", $"locks:{{{name}}}:queue")).Number == 1, "the second caller waits");
 
             await _redis.Administrator.SendAsync("ACL", "SETUSER", "default", $"-{missing}");
             try
@@ -80,16 +80,18 @@ public sealed class MissingPermissionTests : IAsyncLifetime
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain(kind == "session" ? "its session is over" : "its TTL passed");
     }
 
-    private static IEnumerable<string> Commands() =>
-        DocumentedPermissions.Line.Where(rule => rule.StartsWith('+') && rule[1] != '@').Select(rule => rule[1..]).Except(UnrelatedCommands);
+    private static IEnumerable<string> GetRequiredCommands() => DocumentedPermissions.Line
+        .Where(rule => rule.StartsWith('+') && rule[1] != '@')
+        .Select(rule => rule[1..])
+        .Except(UnrelatedCommands);
 
     private static async Task<ILockLease> AcquireAsync(RedisLockProvider locks, ILockSession session, string kind, string name) => kind switch
     {
-        "mutex" => await locks.Mutex(name).AcquireAsync(Long),
-        "reader" => await locks.ReadLock(name).AcquireAsync(Long),
-        "writer" => await locks.WriteLock(name).AcquireAsync(Long),
-        "semaphore" => await locks.Semaphore(name, 1).AcquireAsync(Long),
-        "session" => await session.Mutex(name).AcquireAsync(Long),
+        "mutex" => await locks.Mutex(name).AcquireAsync(LongDuration),
+        "reader" => await locks.ReadLock(name).AcquireAsync(LongDuration),
+        "writer" => await locks.WriteLock(name).AcquireAsync(LongDuration),
+        "semaphore" => await locks.Semaphore(name, 1).AcquireAsync(LongDuration),
+        "session" => await session.Mutex(name).AcquireAsync(LongDuration),
         _ => await locks.Election(name).CampaignAsync("me"),
     };
 }

@@ -8,7 +8,7 @@ public sealed class OutageTests
 {
     private const string Key = "locks:{order:42}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     [Fact]
     public async Task Closed_provider_has_left_the_queue()
@@ -18,7 +18,7 @@ public sealed class OutageTests
         await using var a = Providers.Open(server);
         await using var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var b = Providers.Open(server);
-        var waiting = b.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = b.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await server.UntilQueuedAsync(Key);
 
         await b.DisposeAsync();
@@ -35,9 +35,9 @@ public sealed class OutageTests
         await using var b = await Peer.OpenAsync(server, time: new ManualTime());
         await using var c = await Peer.OpenAsync(server, time: new ManualTime());
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var closed = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var closed = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await b.UntilJoinedAsync();
-        var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var next = c.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await server.UntilQueuedAsync(Key, entries: 2);
         b.Network.HoldReplies();
         await holder.DisposeAsync();
@@ -76,7 +76,7 @@ public sealed class OutageTests
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server);
         await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await server.UntilQueuedAsync(Key);
 
         await server.RestartAsync();
@@ -93,7 +93,7 @@ public sealed class OutageTests
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server);
         await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         var before = await server.UntilQueuedAsync(Key);
         await b.CutOffAsync();
         await server.RestartAsync();
@@ -119,14 +119,14 @@ public sealed class OutageTests
                 (await Should.ThrowAsync<LockUnavailableException>(() => peer.Locks.Mutex("first").AcquireAsync(TimeSpan.Zero).AsTask()))
                     .Message.Contains("no connection", StringComparison.Ordinal),
             "the client has detected the outage");
-        var before = Calls();
+        var before = CountAcquireCalls();
 
         var callers = Enumerable.Range(0, 200).Select(index => peer.Locks.Mutex($"n{index}").AcquireAsync(TimeSpan.Zero).AsTask()).ToArray();
 
         foreach (var caller in callers)
             (await Should.ThrowAsync<LockUnavailableException>(() => caller.WithTestTimeout())).Message.ShouldContain("no connection");
-        (Calls() - before).ShouldBeLessThan(20);
+        (CountAcquireCalls() - before).ShouldBeLessThan(20);
 
-        int Calls() => peer.Measured.Count("redislocking.call.locks", "redislocking.operation=acquire");
+        int CountAcquireCalls() => peer.Measured.Count("redislocking.call.locks", "redislocking.operation=acquire");
     }
 }

@@ -14,10 +14,13 @@ internal sealed class Peer : IAsyncDisposable
 
     private static readonly RedisScript[] Scripts =
     [
-        MutexScripts.All.Acquire, MutexScripts.All.Poll, MutexScripts.All.Extend, MutexScripts.All.Leave, MutexScripts.All.Release, MutexScripts.All.Renew,
-        PermitScripts.All.Acquire, PermitScripts.All.Poll, PermitScripts.All.Extend, PermitScripts.All.Leave, PermitScripts.All.Release, PermitScripts.All.Renew,
+        MutexScripts.All.Acquire, MutexScripts.All.Poll, MutexScripts.All.Extend,
+        MutexScripts.All.Leave, MutexScripts.All.Release, MutexScripts.All.Renew,
+        PermitScripts.All.Acquire, PermitScripts.All.Poll, PermitScripts.All.Extend,
+        PermitScripts.All.Leave, PermitScripts.All.Release, PermitScripts.All.Renew,
         MutexScripts.All.Detach, MutexScripts.All.Force, PermitScripts.All.Detach, PermitScripts.All.Force,
-        MutexScripts.All.ReleaseWithMinHold, PermitScripts.All.ReleaseWithMinHold, MutexScripts.All.KeepAlive, PermitScripts.All.KeepAlive, SessionScripts.All.KeepAlive,
+        MutexScripts.All.ReleaseWithMinHold, PermitScripts.All.ReleaseWithMinHold,
+        MutexScripts.All.KeepAlive, PermitScripts.All.KeepAlive, SessionScripts.All.KeepAlive,
         PermitScripts.Downgrade, JointScripts.Acquire, SessionScripts.All.Acquire, SessionScripts.All.Poll,
     ];
 
@@ -93,7 +96,7 @@ internal sealed class Peer : IAsyncDisposable
         return waiting;
     }
 
-    /// <summary>Simulates an unreachable host by dropping its connections and refusing new ones.</summary>
+    /// <summary>Simulates an unreachable host by dropping its connections and rejecting new ones.</summary>
     public async Task CutOffAsync()
     {
         await Network.RefuseConnectionsAsync();

@@ -11,7 +11,7 @@ public sealed class PermissionTests : IAsyncLifetime
 {
     private const string Key = "locks:{order:42}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(5);
 
     private RestrictedRedis _redis = null!;
 
@@ -40,7 +40,8 @@ public sealed class PermissionTests : IAsyncLifetime
 
         await ShouldHaveNoDeniedCommandsAsync();
         var statistics = (await Administrator.SendAsync("INFO", "commandstats")).Text!;
-        var unused = DocumentedPermissions.Line.Where(rule => rule.StartsWith('+') && !rule.StartsWith("+@", StringComparison.Ordinal))
+        var unused = DocumentedPermissions.Line
+            .Where(rule => rule.StartsWith('+') && !rule.StartsWith("+@", StringComparison.Ordinal))
             .Where(rule => !Regex.IsMatch(statistics, $"^cmdstat_{rule[1..]}[:|]", RegexOptions.Multiline));
         unused.ShouldBeEmpty();
     }
@@ -52,8 +53,8 @@ public sealed class PermissionTests : IAsyncLifetime
         await using var a = Open();
         await using var b = Open();
         var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = b.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await WaitersAsync(1, waiting);
+        var waiting = b.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
+        await UntilQueuedAsync(1, waiting);
 
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
@@ -70,13 +71,13 @@ public sealed class PermissionTests : IAsyncLifetime
         await using var b = Open();
         await using var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var waiting = b.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
-        await WaitersAsync(1, waiting);
+        var waiting = b.Mutex("order:42").AcquireAsync(LongDuration, cancellation.Token).AsTask();
+        await UntilQueuedAsync(1, waiting);
         await Administrator.SendAsync("CONFIG", "RESETSTAT");
 
-        await Eventually.BecomesTrueAsync(async () => await CommandsAsync("evalsha", "calls") >= 12, "the waiter has polled 12 times");
+        await Eventually.BecomesTrueAsync(async () => await GetCommandStatisticAsync("evalsha", "calls") >= 12, "the waiter has polled 12 times");
 
-        (await CommandsAsync("subscribe", "rejected_calls")).ShouldBeInRange(1, 6);
+        (await GetCommandStatisticAsync("subscribe", "rejected_calls")).ShouldBeInRange(1, 6);
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
     }
@@ -88,7 +89,10 @@ public sealed class PermissionTests : IAsyncLifetime
         await using var locks = Providers.Open(Server, options => options.ReplicaAcks = 1);
 
         foreach (var distributedLock in (IDistributedLock[])[locks.Mutex("order:42"), locks.ReadLock("catalog"), locks.Semaphore("smtp", 2)])
-            (await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithTestTimeout())).Message.ShouldContain("0 of 1 replicas");
+        {
+            var failure = await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithTestTimeout());
+            failure.Message.ShouldContain("0 of 1 replicas");
+        }
 
         await ShouldHaveNoDeniedCommandsAsync();
     }
@@ -122,12 +126,11 @@ public sealed class PermissionTests : IAsyncLifetime
         }
     }
 
-    private async Task<int> CommandsAsync(string command, string counted)
+    private async Task<int> GetCommandStatisticAsync(string command, string statistic)
     {
         var statistics = (await Administrator.SendAsync("INFO", "commandstats")).Text!;
-        return Regex.Match(statistics, $"^cmdstat_{command}:.*?\\b{counted}=([0-9]+)", RegexOptions.Multiline) is { Success: true } found
-            ? int.Parse(found.Groups[1].ValueSpan, CultureInfo.InvariantCulture)
-            : 0;
+        var match = Regex.Match(statistics, $"^cmdstat_{command}:.*?\\b{statistic}=([0-9]+)", RegexOptions.Multiline);
+        return match.Success ? int.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture) : 0;
     }
 
     /// <summary>
@@ -140,16 +143,16 @@ public sealed class PermissionTests : IAsyncLifetime
         (await b.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await b.Mutex("another").RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var leaving = b.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
-        await WaitersAsync(1, leaving);
+        var leaving = b.Mutex("order:42").AcquireAsync(LongDuration, cancellation.Token).AsTask();
+        await UntilQueuedAsync(1, leaving);
         await InterruptSubscriptionsAsync();
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithTestTimeout());
-        await WaitersAsync(0, Task.CompletedTask);
+        await UntilQueuedAsync(0, Task.CompletedTask);
 
-        var remote = b.Mutex("order:42").AcquireAsync(Long).AsTask();
-        var local = b.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await WaitersAsync(1, remote);
+        var remote = b.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
+        var local = b.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
+        await UntilQueuedAsync(1, remote);
         await holder.ReleaseAsync().WithTestTimeout();
         await (await remote.WithTestTimeout()).ReleaseAsync().WithTestTimeout();
         var lease = await local.WithTestTimeout();
@@ -168,8 +171,8 @@ public sealed class PermissionTests : IAsyncLifetime
         var reader = await a.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var dead = await b.ReadLock("catalog", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(1) }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await dead.UntilLostAsync(TimeSpan.FromSeconds(30));
-        var writer = b.WriteLock("catalog").AcquireAsync(Long).AsTask();
-        await Eventually.BecomesTrueAsync(async () => await CommandsAsync("zremrangebyscore", "calls") > 0, "the dead reader was removed");
+        var writer = b.WriteLock("catalog").AcquireAsync(LongDuration).AsTask();
+        await Eventually.BecomesTrueAsync(async () => await GetCommandStatisticAsync("zremrangebyscore", "calls") > 0, "the dead reader was removed");
         await reader.ReleaseAsync().WithTestTimeout();
         await (await writer.WithTestTimeout()).ReleaseAsync().WithTestTimeout();
 
@@ -186,7 +189,7 @@ public sealed class PermissionTests : IAsyncLifetime
     {
         foreach (var distributedLock in (IDistributedLock[])[a.Mutex("document:42"), a.ReadLock("catalog"), a.Semaphore("press", 2)])
         {
-            var handle = await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(Long).WithTestTimeout();
+            var handle = await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongDuration).WithTestTimeout();
             var detached = b.Attach(handle);
             (await detached.RenewAsync().WithTestTimeout()).ShouldBeTrue();
             (await detached.CheckAsync().WithTestTimeout()).ShouldNotBeNull();
@@ -202,7 +205,7 @@ public sealed class PermissionTests : IAsyncLifetime
         await using var locks = new RedisLockProvider(client);
         await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).ReleaseAsync().WithTestTimeout();
         await Eventually.BecomesTrueAsync(
-            async () => (await Administrator.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Items.Count > 1, "it has subscribed");
+            async () => (await Administrator.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Items.Count > 1, "the provider is subscribed");
     }
 
     /// <summary>Revokes the channel permission, which drops the subscriptions, and then restores it so that the next poll resubscribes.</summary>
@@ -215,7 +218,7 @@ public sealed class PermissionTests : IAsyncLifetime
             "a subscription was rejected");
 
         // Both clients resubscribe to their two channels when they reconnect. The waiter also resubscribes whenever a poll reports no subscriber.
-        await Eventually.BecomesTrueAsync(async () => await CommandsAsync("subscribe", "rejected_calls") > 4, "a poll reported no subscriber");
+        await Eventually.BecomesTrueAsync(async () => await GetCommandStatisticAsync("subscribe", "rejected_calls") > 4, "a poll reported no subscriber");
         await Administrator.SendAsync("ACL", "SETUSER", "default", "&locks:wake:*");
         await Eventually.BecomesTrueAsync(
             async () => (await Administrator.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Items.Count > 0, "a subscription was restored");
@@ -224,20 +227,20 @@ public sealed class PermissionTests : IAsyncLifetime
 
     private Task UntilRenewedAsync()
     {
-        var left = long.MaxValue;
+        var ttl = long.MaxValue;
         return Eventually.BecomesTrueAsync(
             async () =>
             {
-                var before = left;
-                left = (await Administrator.SendAsync("PTTL", Key)).Number;
-                return left > before;
+                var before = ttl;
+                ttl = (await Administrator.SendAsync("PTTL", Key)).Number;
+                return ttl > before;
             },
             "the lease was renewed");
     }
 
     private async Task ShouldHaveNoDeniedCommandsAsync() => (await _redis.GetDenialsAsync("locks:")).ShouldBeEmpty();
 
-    private Task WaitersAsync(int count, Task waiting) => Eventually.BecomesTrueAsync(
+    private Task UntilQueuedAsync(int count, Task waiting) => Eventually.BecomesTrueAsync(
         async () =>
         {
             if (waiting.IsFaulted)
@@ -247,5 +250,9 @@ public sealed class PermissionTests : IAsyncLifetime
         $"{count} processes wait");
 
     private RedisLockProvider Open() =>
-        Providers.Open(Server, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromSeconds(5), TestTimeouts.ServerCall));
+        Providers.Open(Server, options =>
+        {
+            options.Ttl = TimeSpan.FromSeconds(5);
+            options.OperationDeadline = TestTimeouts.ServerCall;
+        });
 }

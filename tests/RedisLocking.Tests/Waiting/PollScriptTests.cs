@@ -19,7 +19,7 @@ public sealed class PollScriptTests : IAsyncLifetime
     private readonly string _prefix = Providers.NewPrefix();
     private readonly RedisServerFixture _redis;
     private readonly RedisConnection _connection;
-    private readonly LockMetrics _metrics = new(null);
+    private readonly LockMetrics _metrics = new(factory: null);
     private readonly LeaseHost _host;
     private readonly LockStore _store;
     private readonly LockKeys _keys;
@@ -52,10 +52,10 @@ public sealed class PollScriptTests : IAsyncLifetime
         // A new counter starts ahead of the clock, and would reserve only one token for each microsecond that the script runs.
         await Server.CliAsync("SET", $"{_prefix}:token", "1");
 
-        var reply = await PollAsync(Id("aaa", 1), joins: true, tokens: 5);
+        var reply = await PollAsync(CreateId("aaa", 1), joins: true, tokens: 5);
 
         reply.Status.ShouldBe(AcquireStatus.Granted);
-        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(Id("aaa", 1));
+        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(CreateId("aaa", 1));
         (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeInRange(30_000, 60_000);
         (await Server.CliAsync("GET", $"{_prefix}:token")).Number.ShouldBe(reply.Number + 4);
         (await Server.CliAsync("EXISTS", _keys.Queue)).Number.ShouldBe(0);
@@ -66,8 +66,8 @@ public sealed class PollScriptTests : IAsyncLifetime
     {
         await HoldAsync();
 
-        var first = await PollAsync(Id("aaa", 1), joins: true);
-        var second = await PollAsync(Id("bbb", 1), joins: true);
+        var first = await PollAsync(CreateId("aaa", 1), joins: true);
+        var second = await PollAsync(CreateId("bbb", 1), joins: true);
 
         first.ShouldSatisfyAllConditions(
             () => first.Status.ShouldBe(AcquireStatus.QueuedNotSubscribed),
@@ -82,23 +82,23 @@ public sealed class PollScriptTests : IAsyncLifetime
     public async Task Repeated_poll_keeps_the_queue_position_and_adds_no_entry()
     {
         await HoldAsync();
-        await PollAsync(Id("aaa", 1), joins: true);
-        await PollAsync(Id("bbb", 1), joins: true);
+        await PollAsync(CreateId("aaa", 1), joins: true);
+        await PollAsync(CreateId("bbb", 1), joins: true);
 
         for (var again = 0; again < 5; again++)
-            (await PollAsync(Id("aaa", 1), joins: false)).WaitersAhead.ShouldBe(0);
+            (await PollAsync(CreateId("aaa", 1), joins: false)).WaitersAhead.ShouldBe(0);
 
-        (await Server.QueueEntriesAsync(_keys.Lock)).ShouldBe([Id("aaa", 1), Id("bbb", 1)]);
+        (await Server.QueueEntriesAsync(_keys.Lock)).ShouldBe([CreateId("aaa", 1), CreateId("bbb", 1)]);
     }
 
     [Fact]
     public async Task Poll_reports_a_missing_queue_entry_and_does_not_add_one()
     {
         await HoldAsync();
-        await PollAsync(Id("aaa", 1), joins: true);
-        await Server.CliAsync("ZREM", _keys.Queue, Id("aaa", 1));
+        await PollAsync(CreateId("aaa", 1), joins: true);
+        await Server.CliAsync("ZREM", _keys.Queue, CreateId("aaa", 1));
 
-        (await PollAsync(Id("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.NotInQueue);
+        (await PollAsync(CreateId("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.NotInQueue);
 
         (await Server.CliAsync("EXISTS", _keys.Queue)).Number.ShouldBe(0);
     }
@@ -106,7 +106,7 @@ public sealed class PollScriptTests : IAsyncLifetime
     [Fact]
     public async Task Poll_without_a_queue_entry_does_not_acquire_a_free_lock()
     {
-        (await PollAsync(Id("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.NotInQueue);
+        (await PollAsync(CreateId("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.NotInQueue);
 
         (await Server.KeysAsync(_prefix)).ShouldBeEmpty();
     }
@@ -115,12 +115,12 @@ public sealed class PollScriptTests : IAsyncLifetime
     public async Task Poll_after_a_handoff_extends_the_lock_to_the_full_TTL_with_a_greater_token()
     {
         await HoldAsync();
-        await PollAsync(Id("aaa", 1), joins: true);
+        await PollAsync(CreateId("aaa", 1), joins: true);
         await ReleaseAsync();
         var handoffToken = (await Server.CliAsync("GET", $"{_prefix}:token")).Number;
         (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeInRange(1, 1_000);
 
-        var reply = await PollAsync(Id("aaa", 1), joins: false);
+        var reply = await PollAsync(CreateId("aaa", 1), joins: false);
 
         reply.Status.ShouldBe(AcquireStatus.Granted);
         reply.Number.ShouldBeGreaterThan(handoffToken);
@@ -133,31 +133,31 @@ public sealed class PollScriptTests : IAsyncLifetime
     public async Task Poll_for_a_free_lock_promotes_the_head_of_the_queue_rather_than_the_caller(bool joins)
     {
         await HoldAsync();
-        await PollAsync(Id("aaa", 1), joins: true);
+        await PollAsync(CreateId("aaa", 1), joins: true);
         if (!joins)
-            await PollAsync(Id("bbb", 1), joins: true);
+            await PollAsync(CreateId("bbb", 1), joins: true);
         await Server.CliAsync("DEL", _keys.Lock);
 
-        var reply = await PollAsync(Id("bbb", 1), joins);
+        var reply = await PollAsync(CreateId("bbb", 1), joins);
 
         reply.ShouldSatisfyAllConditions(
             () => reply.Status.ShouldBe(AcquireStatus.QueuedNotSubscribed),
             () => reply.Number.ShouldBeInRange(1, 1_000),
             () => reply.WaitersAhead.ShouldBe(0));
-        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(Id("aaa", 1) + "+");
+        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(CreateId("aaa", 1) + "+");
     }
 
     [Fact]
     public async Task Poll_by_the_head_of_the_queue_acquires_a_free_lock_for_the_TTL()
     {
         await HoldAsync();
-        await PollAsync(Id("aaa", 1), joins: true);
-        await PollAsync(Id("bbb", 1), joins: true);
+        await PollAsync(CreateId("aaa", 1), joins: true);
+        await PollAsync(CreateId("bbb", 1), joins: true);
         await Server.CliAsync("DEL", _keys.Lock);
 
-        (await PollAsync(Id("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.Granted);
+        (await PollAsync(CreateId("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.Granted);
 
-        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(Id("aaa", 1) + "+");
+        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(CreateId("aaa", 1) + "+");
         (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeGreaterThan(30_000);
     }
 
@@ -166,13 +166,13 @@ public sealed class PollScriptTests : IAsyncLifetime
     {
         await HoldAsync();
         for (var dead = 1; dead <= 70; dead++)
-            await Server.CliAsync("ZADD", _keys.Queue, $"{dead}.5", Id("dead", dead));
-        await PollAsync(Id("aaa", 1), joins: true);
+            await Server.CliAsync("ZADD", _keys.Queue, $"{dead}.5", CreateId("dead", dead));
+        await PollAsync(CreateId("aaa", 1), joins: true);
         await Server.CliAsync("DEL", _keys.Lock);
 
-        (await PollAsync(Id("aaa", 1), joins: false)).WaitersAhead.ShouldBe(6);
+        (await PollAsync(CreateId("aaa", 1), joins: false)).WaitersAhead.ShouldBe(6);
         (await Server.CliAsync("EXISTS", _keys.Lock)).Number.ShouldBe(0);
-        (await PollAsync(Id("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.Granted);
+        (await PollAsync(CreateId("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.Granted);
 
         (await Server.QueueEntriesAsync(_keys.Lock)).ShouldBeEmpty();
     }
@@ -184,12 +184,12 @@ public sealed class PollScriptTests : IAsyncLifetime
         await using var subscriber = await Server.ConnectAsync();
         await subscriber.SendAsync("SUBSCRIBE", $"{_prefix}:wake:aaa");
 
-        (await PollAsync(Id("aaa", 1), joins: true)).Status.ShouldBe(AcquireStatus.Queued);
+        (await PollAsync(CreateId("aaa", 1), joins: true)).Status.ShouldBe(AcquireStatus.Queued);
         await ReleaseAsync();
 
         var message = (await subscriber.ReadAsync()).Texts;
         var token = (await Server.CliAsync("GET", $"{_prefix}:token")).Text;
-        message.ShouldBe(["message", $"{_prefix}:wake:aaa", $"v1 {token} 1000 {Id("aaa", 1)} {_keys.Lock}"]);
+        message.ShouldBe(["message", $"{_prefix}:wake:aaa", $"v1 {token} 1000 {CreateId("aaa", 1)} {_keys.Lock}"]);
     }
 
     [Fact]
@@ -198,7 +198,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         await HoldAsync();
         foreach (var joins in new[] { true, false })
         {
-            await PollAsync(Id("aaa", 1), joins);
+            await PollAsync(CreateId("aaa", 1), joins);
             (await Server.CliAsync("PTTL", _keys.Queue)).Number.ShouldBeInRange(20_000, 30_000);
             await Server.CliAsync("PEXPIRE", _keys.Queue, "5000");
         }
@@ -211,11 +211,11 @@ public sealed class PollScriptTests : IAsyncLifetime
     {
         if (held)
             await HoldAsync();
-        await Server.CliAsync("SET", _keys.Queue, "somebody's text");
+        await Server.CliAsync("SET", _keys.Queue, "foreign text");
 
-        (await Should.ThrowAsync<StoreFailure>(() => PollAsync(Id("aaa", 1), joins: true))).Message.ShouldContain("WRONGTYPE");
+        (await Should.ThrowAsync<StoreFailure>(() => PollAsync(CreateId("aaa", 1), joins: true))).Message.ShouldContain("WRONGTYPE");
 
-        (await Server.CliAsync("GET", _keys.Queue)).Text.ShouldBe("somebody's text");
+        (await Server.CliAsync("GET", _keys.Queue)).Text.ShouldBe("foreign text");
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(held ? "v1/other/1/zzz/1" : null);
         (await Server.CliAsync("EXISTS", $"{_prefix}:token")).Number.ShouldBe(0);
     }
@@ -225,7 +225,7 @@ public sealed class PollScriptTests : IAsyncLifetime
     {
         await Server.CliAsync("SET", _keys.Lock, "v2/other/1/zzz/1");
 
-        (await Should.ThrowAsync<StoreFailure>(() => PollAsync(Id("aaa", 1), joins: true))).Message.ShouldContain("version 1");
+        (await Should.ThrowAsync<StoreFailure>(() => PollAsync(CreateId("aaa", 1), joins: true))).Message.ShouldContain("version 1");
 
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe("v2/other/1/zzz/1");
         (await Server.KeysAsync(_prefix)).ShouldBe([_keys.Lock]);
@@ -236,15 +236,15 @@ public sealed class PollScriptTests : IAsyncLifetime
     public async Task Leave_by_a_holder_hands_off_the_lock_and_is_idempotent()
     {
         await HoldAsync();
-        await PollAsync(Id("aaa", 1), joins: true);
-        await PollAsync(Id("bbb", 1), joins: true);
+        await PollAsync(CreateId("aaa", 1), joins: true);
+        await PollAsync(CreateId("bbb", 1), joins: true);
         await ReleaseAsync();
 
-        (await _store.LeaveAsync(_keys, Id("aaa", 1))).ShouldBeTrue();
-        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(Id("bbb", 1));
-        (await _store.LeaveAsync(_keys, Id("aaa", 1))).ShouldBeFalse();
-        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(Id("bbb", 1));
-        (await _store.LeaveAsync(_keys, Id("bbb", 1))).ShouldBeTrue();
+        (await _store.LeaveAsync(_keys, CreateId("aaa", 1))).ShouldBeTrue();
+        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(CreateId("bbb", 1));
+        (await _store.LeaveAsync(_keys, CreateId("aaa", 1))).ShouldBeFalse();
+        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(CreateId("bbb", 1));
+        (await _store.LeaveAsync(_keys, CreateId("bbb", 1))).ShouldBeTrue();
 
         (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
     }
@@ -253,27 +253,27 @@ public sealed class PollScriptTests : IAsyncLifetime
     public async Task Leave_by_a_waiter_does_not_affect_other_waiters()
     {
         await HoldAsync();
-        await PollAsync(Id("aaa", 1), joins: true);
-        await PollAsync(Id("bbb", 1), joins: true);
+        await PollAsync(CreateId("aaa", 1), joins: true);
+        await PollAsync(CreateId("bbb", 1), joins: true);
 
-        (await _store.LeaveAsync(_keys, Id("aaa", 1))).ShouldBeFalse();
+        (await _store.LeaveAsync(_keys, CreateId("aaa", 1))).ShouldBeFalse();
 
-        (await Server.QueueEntriesAsync(_keys.Lock)).ShouldBe([Id("bbb", 1)]);
+        (await Server.QueueEntriesAsync(_keys.Lock)).ShouldBe([CreateId("bbb", 1)]);
     }
 
     [Fact]
     public async Task Handoff_with_an_invalid_counter_keeps_the_waiter_in_the_queue()
     {
         await HoldAsync();
-        await PollAsync(Id("aaa", 1), joins: true);
-        await Server.CliAsync("SET", $"{_prefix}:token", "somebody's text");
+        await PollAsync(CreateId("aaa", 1), joins: true);
+        await Server.CliAsync("SET", $"{_prefix}:token", "foreign text");
 
         await ReleaseAsync();
 
         (await Server.CliAsync("EXISTS", _keys.Lock)).Number.ShouldBe(0);
-        (await Server.QueueEntriesAsync(_keys.Lock)).ShouldBe([Id("aaa", 1)]);
+        (await Server.QueueEntriesAsync(_keys.Lock)).ShouldBe([CreateId("aaa", 1)]);
         await Server.CliAsync("DEL", $"{_prefix}:token");
-        (await PollAsync(Id("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.Granted);
+        (await PollAsync(CreateId("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.Granted);
     }
 
     [Fact]
@@ -284,12 +284,12 @@ public sealed class PollScriptTests : IAsyncLifetime
         foreach (var process in (string[])["aaa", "obb"])
         {
             await subscriber.SendAsync("SUBSCRIBE", $"{_prefix}:wake:{process}");
-            await PollAsync(Id(process, 1), joins: true);
+            await PollAsync(CreateId(process, 1), joins: true);
         }
 
         await _store.DetachAsync(_keys, "v1/other/1/zzz/1", "v1/~detached/0/abc/", kind: "", Ttl, _clock.Now + Ttl);
 
-        (await subscriber.SendAsync("PING")).Texts.ShouldBe(["message", $"{_prefix}:wake:obb", $"alert {Id("obb", 1)}"]);
+        (await subscriber.SendAsync("PING")).Texts.ShouldBe(["message", $"{_prefix}:wake:obb", $"alert {CreateId("obb", 1)}"]);
         (await subscriber.ReadAsync()).Texts[0].ShouldBe("pong");
     }
 
@@ -302,20 +302,20 @@ public sealed class PollScriptTests : IAsyncLifetime
         foreach (var key in locks)
         {
             await server.CliAsync("SET", key, "v1/other/1/zzz/1+", "PX", "60000");
-            await server.CliAsync("ZADD", $"{key}:queue", "1", Id("oaa", 1));
+            await server.CliAsync("ZADD", $"{key}:queue", "1", CreateId("oaa", 1));
         }
 
         await server.CliAsync("CONFIG", "RESETSTAT");
         await server.CliAsync(
             ["EVAL", MutexScripts.All.KeepAlive.Text, "513", "locks:token", .. locks, .. locks.Select(key => $"{key}:queue"), "locks:wake:", "30000",
-                .. locks.Select(_ => Id("oaa", 1))]);
+                .. locks.Select(_ => CreateId("oaa", 1))]);
 
         // The four additional commands are RESETSTAT, EVAL, MGET, and PUBSUB.
         (await server.CliAsync("INFO", "stats")).Text.ShouldNotBeNull().ShouldContain($"total_commands_processed:{(3 * 256) + 4}\r");
         (await server.CliAsync("PTTL", "locks:{255}:queue")).Number.ShouldBeInRange(1, 30_000);
     }
 
-    private static string Id(string process, int sequence) => $"v1/host/1/{process}/{sequence}";
+    private static string CreateId(string process, int sequence) => $"v1/host/1/{process}/{sequence}";
 
     private Task<AcquireReply> PollAsync(string id, bool joins, int tokens = 1) =>
         _store.PollAsync(_keys, id, Ttl, tokens, joins, _clock.Now + TestTimeouts.ServerCall);

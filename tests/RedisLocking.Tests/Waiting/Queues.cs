@@ -15,12 +15,18 @@ internal static partial class Queues
     public static async Task<IReadOnlyList<string>> UntilQueuedAsync(this RedisServer server, string lockKey, int entries = 1)
     {
         IReadOnlyList<string> ids = [];
-        await Eventually.BecomesTrueAsync(async () => (ids = await server.QueueEntriesAsync(lockKey)).Count == entries, $"{entries} processes wait for {lockKey}");
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                ids = await server.QueueEntriesAsync(lockKey);
+                return ids.Count == entries;
+            },
+            $"{entries} processes wait for {lockKey}");
         return ids;
     }
 
     public static Task UntilSubscribedAsync(this RedisServer server, Peer peer) =>
-        Eventually.BecomesTrueAsync(async () => await server.IsSubscribedAsync(peer), "the process listens on its wake channel");
+        Eventually.BecomesTrueAsync(async () => await server.IsSubscribedAsync(peer), "the process is subscribed to its wake channel");
 
     public static Task UntilUnsubscribedAsync(this RedisServer server, Peer peer) =>
         Eventually.BecomesTrueAsync(async () => !await server.IsSubscribedAsync(peer), "the process's wake channel has no subscriber");

@@ -8,9 +8,9 @@ namespace RedisLocking.Tests.Waiting;
 public sealed class QuietWaiterTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{order:42}";
-    private const string Remote = "redislocking.lock.kind=mutex redislocking.queue=remote";
+    private const string RemoteQueueTags = "redislocking.lock.kind=mutex redislocking.queue=remote";
 
-    private static readonly TimeSpan Long = TimeSpan.FromHours(1);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromHours(1);
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(250);
 
     private readonly ManualTime _time = new();
@@ -31,7 +31,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     public async Task A_quiet_waiter_is_served_by_the_message(string kind)
     {
         var held = await CreateLock(_holder, kind).AcquireAsync(TimeSpan.Zero);
-        var waiting = CreateLock(_quiet, kind).AcquireAsync(Long).AsTask();
+        var waiting = CreateLock(_quiet, kind).AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync(kind);
 
         await held.DisposeAsync();
@@ -48,16 +48,16 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     {
         await using var stopped = await Peer.OpenAsync(Server, time: new ManualTime());
         var held = await CreateLock(_holder, kind).AcquireAsync(TimeSpan.Zero);
-        _ = CreateLock(stopped, kind).AcquireAsync(Long).AsTask();
+        _ = CreateLock(stopped, kind).AcquireAsync(LongDuration).AsTask();
         await stopped.UntilJoinedAsync(kind: kind);
-        var waiting = CreateLock(_quiet, kind).AcquireAsync(Long).AsTask();
+        var waiting = CreateLock(_quiet, kind).AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync(kind);
 
         stopped.Network.HoldReplies();
         await held.DisposeAsync();
         await Task.Delay(WaitTimes.HandoffWindow);
 
-        await using var lease = await WithinAsync(waiting, TimeSpan.FromSeconds(1.01));
+        await using var lease = await AdvanceUntilAcquiredAsync(waiting, TimeSpan.FromSeconds(1.01));
         lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
         await stopped.CutOffAsync();
     }
@@ -69,15 +69,16 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     {
         // This holder's clock is frozen, so the entire MinHold remains at the release.
         await using var holder = await Peer.OpenAsync(Server, time: new ManualTime());
-        var options = new LeaseOptions { Ttl = Long, MinHold = TimeSpan.FromMilliseconds(200) };
-        var held = await (kind == "mutex" ? holder.Locks.Mutex("order:42", options) : holder.Locks.WriteLock("order:42", options)).AcquireAsync(TimeSpan.Zero);
-        var waiting = CreateLock(_quiet, kind).AcquireAsync(Long).AsTask();
+        var options = new LeaseOptions { Ttl = LongDuration, MinHold = TimeSpan.FromMilliseconds(200) };
+        var requested = kind == "mutex" ? holder.Locks.Mutex("order:42", options) : holder.Locks.WriteLock("order:42", options);
+        var held = await requested.AcquireAsync(TimeSpan.Zero);
+        var waiting = CreateLock(_quiet, kind).AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync(kind);
 
         await held.DisposeAsync();
         await Task.Delay(Step);
 
-        await using var lease = await WithinAsync(waiting, Step);
+        await using var lease = await AdvanceUntilAcquiredAsync(waiting, Step);
         lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
     }
 
@@ -89,11 +90,11 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         await CreateLock(_holder, kind).AcquireAsync(TimeSpan.Zero);
         await using var leaver = await Peer.OpenAsync(Server, time: new ManualTime());
         using var leaving = new CancellationTokenSource();
-        _ = CreateLock(leaver, kind).AcquireAsync(Long, leaving.Token).AsTask();
+        _ = CreateLock(leaver, kind).AcquireAsync(LongDuration, leaving.Token).AsTask();
         await leaver.UntilJoinedAsync(kind: kind);
         for (var position = 1; position < 16; position++)
             await Server.CliAsync("ZADD", Key + ":queue", $"{position + 2}", $"v1/web/1/oaaaaaaaaaaa/{position}{(kind == "write" ? "w" : "")}");
-        var waiting = CreateLock(_quiet, kind).AcquireAsync(Long).AsTask();
+        var waiting = CreateLock(_quiet, kind).AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync(kind);
 
         await leaving.CancelAsync();
@@ -101,7 +102,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         await Server.CliAsync("ZREMRANGEBYRANK", Key + ":queue", "0", "14");
         await Server.CliAsync("DEL", Key);
 
-        await using var lease = await WithinAsync(waiting, TimeSpan.FromSeconds(1.01));
+        await using var lease = await AdvanceUntilAcquiredAsync(waiting, TimeSpan.FromSeconds(1.01));
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
@@ -109,10 +110,11 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     public async Task New_waiter_polls_when_a_short_lease_expires_rather_than_an_interval_later()
     {
         await Server.CliAsync("SET", Key, "v1/web/1/oaaaaaaaaaaa/1", "PX", "200");
-        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
 
         // On a busy machine, the lease might expire before the first call.
-        await Eventually.BecomesTrueAsync(() => waiting.IsCompleted || _quiet.Measured.Count("redislocking.queue.length", Remote) > 0, "it waits");
+        await Eventually.BecomesTrueAsync(
+            () => waiting.IsCompleted || _quiet.Measured.Count("redislocking.queue.length", RemoteQueueTags) > 0, "the waiter is queued");
         await Server.CliAsync("PEXPIRE", Key, waiting.IsCompleted ? "60000" : "0");
         _time.Advance(TimeSpan.FromMilliseconds(210));
 
@@ -124,7 +126,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     public async Task Quiet_waiter_polls_when_the_lease_of_a_dead_holder_expires()
     {
         await Server.CliAsync("SET", Key, "v1/web/1/oaaaaaaaaaaa/1");
-        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync();
 
         // The next keep-alive finds a lease with at most three seconds left.
@@ -144,26 +146,28 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     {
         await using var session = await _holder.Locks.OpenSessionAsync();
         await using var orphan = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync();
         await Server.CliAsync("DEL", (await Server.KeysAsync("locks:session")).Single());
 
         await using var other = await Peer.OpenAsync(Server);
         var mutex = other.Locks.Mutex("order:42");
-        await (await (withAnother ? other.Locks.AllOf(mutex, other.Locks.Mutex("order:43")) : mutex).AcquireAsync(TimeSpan.Zero)).DisposeAsync();
+        var requested = withAnother ? other.Locks.AllOf(mutex, other.Locks.Mutex("order:43")) : mutex;
+        var otherLease = await requested.AcquireAsync(TimeSpan.Zero);
+        await otherLease.DisposeAsync();
 
         await using var lease = await waiting.WithTestTimeout();
         lease.FencingToken.ShouldBeGreaterThan(orphan.FencingToken);
     }
 
     [Fact]
-    public async Task A_reader_does_not_sleep_behind_a_writer_that_was_killed()
+    public async Task Reader_does_not_become_quiet_behind_a_writer_that_is_killed()
     {
         await using var killed = await Peer.OpenAsync(Server, time: new ManualTime());
         await using var reading = await _holder.Locks.ReadLock("order:42").AcquireAsync(TimeSpan.Zero);
-        _ = killed.Locks.WriteLock("order:42").AcquireAsync(Long).AsTask();
+        _ = killed.Locks.WriteLock("order:42").AcquireAsync(LongDuration).AsTask();
         await killed.UntilJoinedAsync(kind: "write");
-        var waiting = _quiet.Locks.ReadLock("order:42").AcquireAsync(Long).AsTask();
+        var waiting = _quiet.Locks.ReadLock("order:42").AcquireAsync(LongDuration).AsTask();
         await _quiet.UntilJoinedAsync(kind: "read");
         for (var call = 0; call < 6; call++)
             await UntilNextCallAsync();
@@ -171,7 +175,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         await killed.CutOffAsync();
         await Server.UntilUnsubscribedAsync(killed);
 
-        await using var lease = await WithinAsync(waiting, TimeSpan.FromSeconds(1.01));
+        await using var lease = await AdvanceUntilAcquiredAsync(waiting, TimeSpan.FromSeconds(1.01));
         lease.FencingToken.ShouldBeGreaterThan(reading.FencingToken);
     }
 
@@ -179,14 +183,14 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     public async Task A_lost_connection_wakes_a_quiet_waiter()
     {
         await using var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync();
 
         await Server.CliAsync("FLUSHALL");
         await Server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
         await Server.UntilSubscribedAsync(_quiet);
 
-        await using var lease = await WithinAsync(waiting, Step + TimeSpan.FromMilliseconds(10));
+        await using var lease = await AdvanceUntilAcquiredAsync(waiting, Step + TimeSpan.FromMilliseconds(10));
         lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
     }
 
@@ -194,7 +198,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     public async Task Waiter_whose_messages_stop_silently_resumes_polling_four_times_per_second()
     {
         var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync();
 
         await Server.CliAsync("ACL", "SETUSER", "default", "-publish");
@@ -202,7 +206,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
 
         (await UntilNextCallAsync()).ShouldBeLessThan(TimeSpan.FromSeconds(4));
         await held.DisposeAsync();
-        await using var lease = await WithinAsync(waiting, Step + TimeSpan.FromMilliseconds(10));
+        await using var lease = await AdvanceUntilAcquiredAsync(waiting, Step + TimeSpan.FromMilliseconds(10));
         lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
     }
 
@@ -210,7 +214,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     public async Task Quiet_wait_that_expires_acquires_a_lock_that_was_deleted()
     {
         await using var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var last = await QuietWaiterAsync(TimeSpan.FromSeconds(1));
+        var last = await StartQuietWaitAsync(TimeSpan.FromSeconds(1));
 
         await Server.CliAsync("DEL", Key);
         _time.Advance(TimeSpan.FromSeconds(1.01));
@@ -223,7 +227,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     public async Task Quiet_wait_that_expires_while_Redis_is_unresponsive_throws_instead_of_reporting_a_conflict()
     {
         await using var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var last = await QuietWaiterAsync(TimeSpan.FromSeconds(1));
+        var last = await StartQuietWaitAsync(TimeSpan.FromSeconds(1));
 
         _quiet.Network.HoldReplies();
         await Eventually.BecomesTrueAsync(
@@ -243,7 +247,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         const int Locks = 1000;
         await using var held = await _holder.Locks.OpenSessionAsync();
         await Task.WhenAll(Enumerable.Range(0, Locks).Select(number => held.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask()));
-        _ = Enumerable.Range(0, Locks).Select(number => _quiet.Locks.Mutex($"order:{number}").AcquireAsync(Long).AsTask()).ToList();
+        _ = Enumerable.Range(0, Locks).Select(number => _quiet.Locks.Mutex($"order:{number}").AcquireAsync(LongDuration).AsTask()).ToList();
         await _quiet.UntilJoinedAsync(Locks);
         var before = _quiet.Network.ScriptCalls;
 
@@ -265,10 +269,10 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     };
 
     /// <summary>Starts a wait that inherits a queue entry that is already quiet from a previous waiter.</summary>
-    private async Task<Task<ILockLease?>> QuietWaiterAsync(TimeSpan wait)
+    private async Task<Task<ILockLease?>> StartQuietWaitAsync(TimeSpan wait)
     {
         using var earlier = new CancellationTokenSource();
-        _ = _quiet.Locks.Mutex("order:42").AcquireAsync(Long, earlier.Token).AsTask();
+        _ = _quiet.Locks.Mutex("order:42").AcquireAsync(LongDuration, earlier.Token).AsTask();
         await UntilQuietAsync();
         var waiting = _quiet.Locks.Mutex("order:42").TryAcquireAsync(wait).AsTask();
         await earlier.CancelAsync();
@@ -279,8 +283,13 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     private async Task UntilQuietAsync(string kind = "mutex")
     {
         await _quiet.UntilJoinedAsync(kind: kind);
-        for (var calls = 0; await UntilNextCallAsync() < TimeSpan.FromSeconds(4.5); calls++)
+        for (var calls = 0; ; calls++)
+        {
+            var interval = await UntilNextCallAsync();
+            if (interval >= TimeSpan.FromSeconds(4.5))
+                return;
             calls.ShouldBeLessThan(100, "the waiter never becomes quiet");
+        }
     }
 
     /// <summary>Advances the clock until the waiter has sent a call and received its reply, and returns the elapsed time.</summary>
@@ -307,7 +316,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     /// <summary>
     /// Advances the clock by the specified time and returns the lease. Two more rounds allow for a message that a busy machine has delayed.
     /// </summary>
-    private async Task<ILockLease> WithinAsync(Task<ILockLease> waiting, TimeSpan time)
+    private async Task<ILockLease> AdvanceUntilAcquiredAsync(Task<ILockLease> waiting, TimeSpan time)
     {
         for (var turn = 0; turn < 3 && !waiting.IsCompleted; turn++)
         {

@@ -35,6 +35,9 @@ public sealed class SecondHandOffTests
         await using var last = await behind;
     }
 
-    private static Task<ILockLease> AcquireAsync(Peer peer, string kind) =>
-        (kind == "mutex" ? peer.Locks.Mutex("order:42") : peer.Locks.WriteLock("order:42")).AcquireAsync(TimeSpan.FromMinutes(5)).WithTestTimeout();
+    private static Task<ILockLease> AcquireAsync(Peer peer, string kind)
+    {
+        var requested = kind == "mutex" ? peer.Locks.Mutex("order:42") : peer.Locks.WriteLock("order:42");
+        return requested.AcquireAsync(TimeSpan.FromMinutes(5)).WithTestTimeout();
+    }
 }

@@ -9,7 +9,7 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
 {
     private const string Key = "locks:{order:42}";
 
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     [Fact]
     public async Task Paused_first_waiter_misses_its_handoff_window_and_rejoins_the_queue_when_it_resumes()
@@ -21,14 +21,14 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await stopped.SendAsync("acquire order:42 300000 30000");
         await server.UntilQueuedAsync(Key);
-        var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var next = c.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await server.UntilQueuedAsync(Key, entries: 2);
 
         stopped.Pause();
         var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
         var lease = await next.WithTestTimeout();
-        Print("served after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(5));
+        MeasureAndLog("served after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(5));
 
         stopped.Resume();
         var line = stopped.NextLineAsync();
@@ -58,7 +58,7 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         var startedAt = TimeProvider.System.GetTimestamp();
         (await leader.ResignAsync().WithTestTimeout()).ShouldBeTrue();
         var successor = await next.WithTestTimeout();
-        Print("led after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(5));
+        MeasureAndLog("led after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(5));
 
         stopped.Resume();
         await server.UntilQueuedAsync(Key);
@@ -75,14 +75,14 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         await using var killed = await WorkerProcess.StartAsync(server);
         await killed.SendAsync("acquire order:42 0 2000");
         var token = ParseToken(await killed.NextLineAsync());
-        var next = c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var next = c.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await server.UntilQueuedAsync(Key);
 
         await killed.KillAsync();
         var startedAt = TimeProvider.System.GetTimestamp();
 
         await using var lease = await next.WithTestTimeout();
-        Print("served after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(2 + 5));
+        MeasureAndLog("served after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(2 + 5));
         lease.FencingToken.ShouldBeGreaterThan(token);
     }
 
@@ -96,7 +96,7 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         var token = ParseToken(await stopped.NextLineAsync());
         stopped.Pause();
 
-        await using var lease = await c.Locks.Mutex("order:42").AcquireAsync(Long).WithTestTimeout();
+        await using var lease = await c.Locks.Mutex("order:42").AcquireAsync(LongWait).WithTestTimeout();
         stopped.Resume();
 
         (await stopped.NextLineAsync()).ShouldBe("lost");
@@ -126,13 +126,13 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
     private static FencingToken ParseToken(string line)
     {
         line.ShouldStartWith("granted ");
-        return FencingToken.Parse(line["granted ".Length..], null);
+        return FencingToken.Parse(line["granted ".Length..], provider: null);
     }
 
-    private TimeSpan Print(string label, long since)
+    private TimeSpan MeasureAndLog(string label, long since)
     {
-        var passed = TimeProvider.System.GetElapsedTime(since);
-        output.WriteLine($"{label} {passed.TotalMilliseconds:0} ms");
-        return passed;
+        var elapsed = TimeProvider.System.GetElapsedTime(since);
+        output.WriteLine($"{label} {elapsed.TotalMilliseconds:0} ms");
+        return elapsed;
     }
 }

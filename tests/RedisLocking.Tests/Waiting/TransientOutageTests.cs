@@ -17,7 +17,7 @@ public sealed class TransientOutageTests : LostReplyTestBase
     [InlineData("mutex", "restart")]
     [InlineData("permit", "stall")]
     [InlineData("permit", "restart")]
-    [InlineData("several", "stall")]
+    [InlineData("multi-lock", "stall")]
     [InlineData("detached", "stall")]
     [InlineData("leader", "restart")]
     public async Task A_wait_for_a_free_lock_outlasts_an_outage(string kind, string outage)
@@ -66,13 +66,13 @@ public sealed class TransientOutageTests : LostReplyTestBase
     {
         await using var locks = await OpenAsync();
         await Server.CliAsync("SET", Key, "v1/other/1/zzz/1");
-        var patient = locks.Mutex("job").TryAcquireAsync(Ttl).AsTask();
+        var longWaiter = locks.Mutex("job").TryAcquireAsync(Ttl).AsTask();
         await Server.UntilQueuedAsync(Key);
         await Server.KillAsync();
 
         await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(Deadline * 3).WithTestTimeout());
 
-        patient.IsCompleted.ShouldBeFalse();
+        longWaiter.IsCompleted.ShouldBeFalse();
     }
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed class TransientOutageTests : LostReplyTestBase
     }
 
     [Fact]
-    public async Task The_first_call_does_not_wait_for_a_Redis_that_refuses_connections()
+    public async Task First_call_does_not_wait_for_a_Redis_server_that_is_not_running()
     {
         await Server.KillAsync();
         await using var locks = Providers.Open(Server, TolerateOutages);
@@ -115,22 +115,29 @@ public sealed class TransientOutageTests : LostReplyTestBase
             options.Ttl = TimeSpan.FromSeconds(10);
         });
         await locks.WarmUpAsync();
-        Array.ForEach(five.Servers[..3], server => server.Pause());
+        foreach (var server in five.Servers[..3])
+            server.Pause();
 
         var waiting = UseAsync(locks, "mutex");
         await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(Deadline * 3).WithTestTimeout());
-        Array.ForEach(five.Servers[..3], server => server.Resume());
+        foreach (var server in five.Servers[..3])
+            server.Resume();
 
         await waiting.WithTestTimeout();
     }
 
-    private static void TolerateOutages(RedisLockOptions options) => (options.Ttl, options.OperationDeadline, options.MaxOutage) = (Ttl, Deadline, Ttl);
+    private static void TolerateOutages(RedisLockOptions options)
+    {
+        options.Ttl = Ttl;
+        options.OperationDeadline = Deadline;
+        options.MaxOutage = Ttl;
+    }
 
     private static async Task UseAsync(ILockProvider locks, string kind)
     {
         await using var lease = kind switch
         {
-            "several" => await locks.AllOf("a", "b").AcquireAsync(Ttl),
+            "multi-lock" => await locks.AllOf("a", "b").AcquireAsync(Ttl),
             "detached" => await locks.Attach((await locks.Mutex("job").TryAcquireDetachedAsync(Ttl))!).HoldAsync(),
             "leader" => await locks.Election("job").CampaignAsync("me"),
             _ => await locks.LockAs(kind, "job").AcquireAsync(Ttl),

@@ -26,7 +26,8 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
 
     [Theory]
     [MemberData(nameof(Turns), DisableDiscoveryEnumeration = true)]
-    public async Task Turn_ends_when_its_callers_are_served_or_its_round_trip_or_time_limit_is_reached(string kind, (double MaxTurn, double RoundTrip, double Work, int Served) turn)
+    public async Task Turn_ends_when_its_callers_are_served_or_its_round_trip_or_time_limit_is_reached(
+        string kind, (double MaxTurn, double RoundTrip, double Work, int Served) turn)
     {
         await using var busy = await OpenAsync(turn.MaxTurn);
         var callers = await RequestWithRepliesHeldAsync(busy, kind);
@@ -42,7 +43,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
             entries.Add(lease.Entry);
 
             // The work takes longer than a round trip, so a confirmation that was sent at its start arrives before the release.
-            await Eventually.BecomesTrueAsync(() => !AreTokensExpected(lease.Entry), "the confirmation has arrived");
+            await Eventually.BecomesTrueAsync(() => !HasPendingTokenRequest(lease.Entry), "the confirmation has arrived");
             Time.Advance(TimeSpan.FromMilliseconds(turn.Work));
         }
 
@@ -80,7 +81,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
         busy.Network.PassRequests();
 
         var lease = (RedisLease)await callers[0];
-        await Eventually.BecomesTrueAsync(() => lease.Entry.Tokens.First > lease.FencingToken.Value, "the call has replaced the tokens of the grant");
+        await Eventually.BecomesTrueAsync(() => lease.Entry.Tokens.First > lease.FencingToken.Value, "the call has replaced the tokens of the acquisition");
 
         lease.Entry.Tokens.Remaining.ShouldBeGreaterThanOrEqualTo(callers.Count - 1);
         foreach (var caller in callers)
@@ -113,7 +114,8 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
         await other;
     }
 
-    private static bool AreTokensExpected(LockEntry entry) => entry.Owner is PermitCoordinator permit ? permit.HasPendingTokenRequest : entry.Tokens.HasPendingRequest;
+    private static bool HasPendingTokenRequest(LockEntry entry) =>
+        entry.Owner is PermitCoordinator permit ? permit.HasPendingTokenRequest : entry.Tokens.HasPendingRequest;
 
     private Task<Peer> OpenAsync(double maxTurn) => Peer.OpenAsync(Server, Prefix, options => options.MaxTurn = TimeSpan.FromMilliseconds(maxTurn), Time);
 
