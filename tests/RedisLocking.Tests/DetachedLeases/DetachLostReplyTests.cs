@@ -47,7 +47,6 @@ public sealed class DetachLostReplyTests : LostReplyTestBase
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
     public async Task Concurrent_release_and_detach_have_one_outcome_and_leave_the_lock_free(string kind)
     {
-        var detachedCount = 0;
         for (var round = 0; round < 200; round++)
         {
             var lease = await Peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.FromMinutes(1)).WithTestTimeout();
@@ -57,7 +56,6 @@ public sealed class DetachLostReplyTests : LostReplyTestBase
             {
                 var handle = await detaching.WithTestTimeout();
                 (await Others.Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
-                detachedCount++;
             }
             catch (LockLostException)
             {
@@ -65,7 +63,6 @@ public sealed class DetachLostReplyTests : LostReplyTestBase
             }
         }
 
-        detachedCount.ShouldBeLessThanOrEqualTo(200);
         await Server.UntilNothingIsLeftAsync();
     }
 }
