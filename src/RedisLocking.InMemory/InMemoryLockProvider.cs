@@ -140,8 +140,8 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
         return new InMemoryLock(name, request, _defaults.Override(options), _table) { SharesHeld = options is { ShareHeld: true } };
     }
 
-    // Tests that share a database often start new fake clocks at the same time. They would then reuse fencing tokens, which the fence in
-    // the database rejects.
+    // Makes the fencing tokens continue from previous providers if the application has a fenced database. Tests that share a database
+    // often start new fake clocks at the same time. They would otherwise reuse tokens, which the fence rejects.
     internal InMemoryLockProvider ConfigureFor(IServiceProvider services)
     {
         if (services.GetService(typeof(FencedDatabase)) is not null)

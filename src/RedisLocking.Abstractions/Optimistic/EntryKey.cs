@@ -6,6 +6,9 @@ namespace RedisLocking.Optimistic;
 /// <summary>Validates keys and names.</summary>
 internal static class EntryKey
 {
+    /// <summary>The maximum number of characters of a key, name or operand that a message quotes.</summary>
+    public const int MaxQuotedLength = 64;
+
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Returns the key if it is valid.</summary>
@@ -21,7 +24,7 @@ internal static class EntryKey
             if (bytes <= StoreLimits.MaxKeyBytes)
                 return key;
 
-            var message = $"A {description} must be 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{Printable.Text(key, 64)}'.";
+            var message = $"A {description} must be 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{Printable.Text(key, MaxQuotedLength)}'.";
             throw new ArgumentException(message, paramName);
         }
         catch (EncoderFallbackException exception)

@@ -27,7 +27,8 @@ internal static class ChangePages
     public static ChangePage? CreateForWatch(IReadOnlyList<StoredChange> changes, ChangePosition reached, bool hasMore, ref ChangePosition reported)
     {
         var minInterval = reported.IsChange() ? MicrosecondsAfterChange : MicrosecondsBetweenPositions;
-        if (changes.Count == 0 && (!reached.IsEndOfRevision() || reached.Revision - reported.Revision < minInterval))
+        var hasNewPosition = reached.IsEndOfRevision() && reached.Revision - reported.Revision >= minInterval;
+        if (changes.Count == 0 && !hasNewPosition)
             return null;
         reported = changes is [.., var last] ? last.Position : reached;
         return new ChangePage(changes, hasMore) { Position = reported };

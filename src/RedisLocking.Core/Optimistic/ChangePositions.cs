@@ -5,8 +5,8 @@ namespace RedisLocking.Core.Optimistic;
 /// <summary>Compares and classifies positions in a history.</summary>
 internal static class ChangePositions
 {
-    // A transaction has fewer than 10,000 changes. The second release interprets this number, and any larger one, as the end of the
-    // revision.
+    // A transaction has fewer than 10,000 changes. For compatibility with the second release of this library, this number and any larger
+    // one mean the end of the revision.
     private const int AfterLastChange = 10_000;
 
     public static IComparer<ChangePosition> Order { get; } = Comparer<ChangePosition>.Create(Compare);
@@ -24,7 +24,10 @@ internal static class ChangePositions
 
     public static bool IsEndOfRevision(this ChangePosition position) => position.Number >= AfterLastChange;
 
-    /// <summary>Returns a change that the history contained when the position was issued, or null if the position doesn't imply one.</summary>
+    /// <summary>
+    /// Returns a change that the history contained when the position was issued, or null if the position doesn't imply one. A reader
+    /// checks whether this witness still exists to detect that the store has lost changes.
+    /// </summary>
     public static ChangePosition? GetWitness(this ChangePosition position)
     {
         if (position.IsChange())

@@ -58,12 +58,14 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
     private LockPage List(string prefix, string? after, int size)
     {
         var names = table.GetNames()
-            .Where(name => name.Value.StartsWith(prefix, StringComparison.Ordinal) && (after is null || string.CompareOrdinal(name.Value, after) > 0))
+            .Where(name => name.Value.StartsWith(prefix, StringComparison.Ordinal))
+            .Where(name => after is null || string.CompareOrdinal(name.Value, after) > 0)
             .OrderBy(name => name.Value, StringComparer.Ordinal)
             .Take(size + 1)
             .ToList();
         var page = names.Take(size).ToList();
-        return new LockPage([.. table.GetSnapshots(page).Select(ToLockInfo)], names.Count > size ? PageCursor.After(page[^1]) : null);
+        var next = names.Count > size ? PageCursor.After(page[^1]) : null;
+        return new LockPage([.. table.GetSnapshots(page).Select(ToLockInfo)], next);
     }
 
     private static LockInfo ToLockInfo(LockSnapshot snapshot) => new(

@@ -25,9 +25,10 @@ internal sealed class InMemoryLock(LockName name, LockRequest request, LeaseTerm
             if (wait == TimeSpan.Zero)
                 return table.TryAcquire(Name, request, terms).ToResult(Name, wait, onConflict);
 
-            return table.AcquireOrEnqueue(Name, request, terms, out var waiter) is { } granted
-                ? granted.ToResult(Name, wait, onConflict)
-                : table.WaitAsync(waiter!, wait, onConflict, cancellationToken);
+            var attempt = table.AcquireOrEnqueue(Name, request, terms, out var waiter);
+            if (attempt is { } acquired)
+                return acquired.ToResult(Name, wait, onConflict);
+            return table.WaitAsync(waiter!, wait, onConflict, cancellationToken);
         }
         catch (LockUnavailableException mixedKinds)
         {

@@ -12,17 +12,21 @@ internal sealed class InMemoryReadWriteLease(LockMode mode, LeaseGrant grant, Lo
     public ValueTask<ILockLease?> TryUpgradeAsync(TimeSpan wait, CancellationToken cancellationToken = default)
     {
         UpgradeGuard.CheckUpgrade(this, wait);
-        return cancellationToken.IsCancellationRequested
-            ? ValueTask.FromCanceled<ILockLease?>(cancellationToken)
-            : FlowEntry.Add().CompleteAsync(UpgradeAsync(wait, cancellationToken));
+        if (cancellationToken.IsCancellationRequested)
+            return ValueTask.FromCanceled<ILockLease?>(cancellationToken);
+
+        var flowEntry = FlowEntry.Add();
+        return flowEntry.CompleteAsync(UpgradeAsync(wait, cancellationToken));
     }
 
     public ValueTask<ILockLease> DowngradeAsync(CancellationToken cancellationToken = default)
     {
         UpgradeGuard.CheckDowngrade(this);
-        return cancellationToken.IsCancellationRequested
-            ? ValueTask.FromCanceled<ILockLease>(cancellationToken)
-            : FlowEntry.Add().CompleteAsync(DowngradeNow());
+        if (cancellationToken.IsCancellationRequested)
+            return ValueTask.FromCanceled<ILockLease>(cancellationToken);
+
+        var flowEntry = FlowEntry.Add();
+        return flowEntry.CompleteAsync(DowngradeNow());
     }
 
     private async ValueTask<ILockLease?> UpgradeAsync(TimeSpan wait, CancellationToken cancellationToken)

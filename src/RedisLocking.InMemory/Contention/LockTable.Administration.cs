@@ -45,7 +45,9 @@ internal sealed partial class LockTable
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
-            if (!_held.TryGetValue(name, out var held) || (leaseId is not null && !held.Holders.Any(holder => holder.LeaseId == leaseId)))
+            if (!_held.TryGetValue(name, out var held))
+                return null;
+            if (leaseId is not null && !held.Holders.Any(holder => holder.LeaseId == leaseId))
                 return null;
 
             snapshot = CreateSnapshot(name, held);

@@ -35,13 +35,15 @@ internal sealed partial class LockTable
         if (held.Length == 0)
             return null;
 
-        return StartSearchTimer(new LongWait(waiter, held, Now, wait, onConflict, Interlocked.Increment(ref _lastWaitNumber)));
+        var number = Interlocked.Increment(ref _lastWaitNumber);
+        return StartSearchTimer(new LongWait(waiter, held, Now, wait, onConflict, number));
     }
 
     private Alarm StartSearchTimer(LongWait wait)
     {
         wait.MustYield = _recent.MustYield(Rules, wait.Since);
-        var alarm = new Alarm(Time, Time.GetTimestamp(), wait.MustYield ? TimeSpan.Zero : Rules.SearchAfter!.Value, () => AddLongWait(wait));
+        var delay = wait.MustYield ? TimeSpan.Zero : Rules.SearchAfter!.Value;
+        var alarm = new Alarm(Time, Time.GetTimestamp(), delay, () => AddLongWait(wait));
         alarm.Start();
         return alarm;
     }
@@ -54,13 +56,15 @@ internal sealed partial class LockTable
             if (!added.Waiter.IsQueued_NeedsGate())
                 return;
             _longWaits[added.Waiter] = added;
-            var blocksOtherWait = added.Held.Any(lease => _held.GetValueOrDefault(lease.Name)?.Waiters.Any(_longWaits.ContainsKey) == true);
+            var blocksOtherWait = added.Held.Any(lease => HasLongWait_NeedsGate(lease.Name));
             if (!blocksOtherWait)
                 return;
         }
 
         Search();
     }
+
+    private bool HasLongWait_NeedsGate(LockName name) => _held.TryGetValue(name, out var held) && held.Waiters.Any(_longWaits.ContainsKey);
 
     private void Search()
     {
@@ -77,8 +81,13 @@ internal sealed partial class LockTable
         {
             var victim = waits[cycle.Victim];
             if (!cycle.IsDue(now))
+            {
                 SearchAgainWhenDue(victim, cycle, now);
-            else if (RemoveWaiter(victim.Waiter) is not null)
+                continue;
+            }
+
+            var wasQueued = RemoveWaiter(victim.Waiter) is not null;
+            if (wasQueued)
                 victim.Waiter.Fail(cycle.ToException(now));
         }
     }
@@ -109,9 +118,13 @@ internal sealed partial class LockTable
 
     private void EndSearch(LockWaiter waiter)
     {
-        Alarm? alarm;
+        Alarm? alarm = null;
         lock (_gate)
-            alarm = _longWaits.Remove(waiter, out var wait) ? wait.NextSearch?.Alarm : null;
+        {
+            if (_longWaits.Remove(waiter, out var wait))
+                alarm = wait.NextSearch?.Alarm;
+        }
+
         alarm?.Dispose();
     }
 

@@ -18,7 +18,9 @@ internal sealed partial class LockTable
             throw SessionText.NotDetachable(lease.Name);
 
         var grant = lease is AttachedLease attached ? ReturnToHandle(attached, ttl) : Replace(lease, ttl ?? lease.Terms.Ttl);
-        return new Detachment(grant ?? throw CreateLostException(lease), new InMemoryDetachedLease(grant, this));
+        if (grant is null)
+            throw CreateLostException(lease);
+        return new Detachment(grant, new InMemoryDetachedLease(grant, this));
     }
 
     /// <summary>Returns the remaining TTL of a detached lease, or null if it no longer exists.</summary>
@@ -99,7 +101,9 @@ internal sealed partial class LockTable
         ReleasedHold? minHoldEntry;
         lock (_gate)
         {
-            if (hold.Node.List is null || !hold.Attached.Remove(lease))
+            if (hold.Node.List is null)
+                return false;
+            if (!hold.Attached.Remove(lease))
                 return false;
 
             minHoldEntry = AddMinHoldEntry_NeedsGate(hold, keepsMinHold ? hold.MinHoldLeftAt(now) : null, now);
@@ -152,7 +156,9 @@ internal sealed partial class LockTable
         var now = _leases.Now();
         lock (_gate)
         {
-            if (_isClosed || hold.Node.List is null || !hold.Attached.Remove(lease))
+            if (_isClosed || hold.Node.List is null)
+                return null;
+            if (!hold.Attached.Remove(lease))
                 return null;
 
             hold.Renew_NeedsGate(now);

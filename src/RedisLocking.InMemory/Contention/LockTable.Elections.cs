@@ -63,7 +63,8 @@ internal sealed partial class LockTable
     private void SetLeaderValue(HeldLock held, string value, FencingToken token, GrantMoment now)
     {
         var since = held.Leader?.Leader.Since ?? DateTimeOffset.UnixEpoch.AddMicroseconds(now.UnixMicroseconds);
-        held.Leader = new Proclamation(new LeaderInfo(value, token, since), (held.Leader?.Revision ?? 0) + 1);
+        var revision = (held.Leader?.Revision ?? 0) + 1;
+        held.Leader = new Proclamation(new LeaderInfo(value, token, since), revision);
         SignalLeaders();
     }
 

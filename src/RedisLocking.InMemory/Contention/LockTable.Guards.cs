@@ -11,12 +11,13 @@ internal sealed partial class LockTable
         // Check for expiration outside the gate, because an expired lease passes its lock to the next waiter.
         var live = leases.Where(lease => lease.IsLive).ToList();
         lock (_gate)
-            action(live.Where(Holds).ToHashSet());
+            action(live.Where(IsHolder_NeedsGate).ToHashSet());
     }
 
-    private bool Holds(InMemoryLease lease)
+    // While a lease is attached to a detached lease, the detached lease represents it in the list of holders.
+    private static bool IsHolder_NeedsGate(InMemoryLease lease)
     {
-        var place = lease is AttachedLease attached && attached.Hold.Attached.Contains(attached) ? attached.Hold.Node : lease.Node;
-        return place.List is not null;
+        var node = lease is AttachedLease attached && attached.Hold.Attached.Contains(attached) ? attached.Hold.Node : lease.Node;
+        return node.List is not null;
     }
 }

@@ -30,10 +30,16 @@ internal sealed partial class LockTable
         {
             _sessions.Remove(session);
 
-            // This searches all locks. Sessions are rarely closed, and a list for each session would make every lease
-            // larger.
-            leases = [.. _held.Values.SelectMany(held => held.Holders).OfType<InMemoryLease>().Where(lease => lease.Terms.Session == session)];
-            waiters = [.. _held.Values.SelectMany(held => held.Waiters).Where(waiter => waiter.Terms.Session == session)];
+            // This searches all locks. Sessions are rarely closed, and a list for each session would make every lease larger.
+            leases = _held.Values
+                .SelectMany(held => held.Holders)
+                .OfType<InMemoryLease>()
+                .Where(lease => lease.Terms.Session == session)
+                .ToList();
+            waiters = _held.Values
+                .SelectMany(held => held.Waiters)
+                .Where(waiter => waiter.Terms.Session == session)
+                .ToList();
             foreach (var waiter in waiters)
                 waiter.TryLeave_NeedsGate();
         }

@@ -50,10 +50,11 @@ internal sealed partial class LockTable : ILeaseTable
         using var timeout = wait == Timeout.InfiniteTimeSpan ? null : new Alarm(Time, Time.GetTimestamp(), wait, () => TimeOut(waiter, wait, onConflict));
         timeout?.Start();
         using var search = StartSearchTimer(waiter, wait, onConflict);
-        using var cancellation = cancellationToken.UnsafeRegister(_ => Cancel(waiter, cancellationToken), null);
+        using var cancellation = cancellationToken.UnsafeRegister(_ => Cancel(waiter, cancellationToken), state: null);
         try
         {
-            return (await BlockedThread.Relay(waiter.Outcome).ConfigureAwait(false)).ToLease(waiter.Name, wait, onConflict);
+            var attempt = await BlockedThread.Relay(waiter.Outcome).ConfigureAwait(false);
+            return attempt.ToLease(waiter.Name, wait, onConflict);
         }
         catch (LockDeadlockException deadlock) when (deadlock.IsVictim)
         {
@@ -149,10 +150,14 @@ internal sealed partial class LockTable : ILeaseTable
     private HeldLock GetOrAdd(LockName name, LockRequest request)
     {
         ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
-        if (!_held.TryGetValue(name, out var held))
-            _held.Add(name, held = new HeldLock(request.Kind));
-        else
+        if (_held.TryGetValue(name, out var held))
+        {
             ThrowIfMixed(held, name, request);
+            return held;
+        }
+
+        held = new HeldLock(request.Kind);
+        _held.Add(name, held);
         return held;
     }
 
@@ -188,8 +193,12 @@ internal sealed partial class LockTable : ILeaseTable
     // Passes the lock to waiters in queue order until one of them can't acquire it.
     private void GrantToWaiters(HeldLock held, GrantMoment now, ref PendingGrants grants)
     {
-        while (held.Waiters.First?.Value is { } next && TryGrant(held, next, now) is { } lease)
+        while (held.Waiters.First?.Value is { } next)
         {
+            var lease = TryGrant(held, next, now);
+            if (lease is null)
+                return;
+
             next.TryLeave_NeedsGate();
             grants.Add(next, lease);
         }
@@ -246,7 +255,8 @@ internal sealed partial class LockTable : ILeaseTable
         // No search runs until the victim of a cycle is due, so the last result might be outdated.
         if (_hasCycles && onConflict == OnConflict.Throw)
             Search();
-        if (RemoveWaiter(waiter) is not { } holder)
+        var holder = RemoveWaiter(waiter);
+        if (holder is null)
             return;
 
         var conflict = LockAttempt.Conflict(holder.ExpiresIn);
@@ -258,12 +268,13 @@ internal sealed partial class LockTable : ILeaseTable
 
     private void Cancel(LockWaiter waiter, CancellationToken cancellationToken)
     {
-        if (RemoveWaiter(waiter) is not null)
+        var wasQueued = RemoveWaiter(waiter) is not null;
+        if (wasQueued)
             waiter.Cancel(cancellationToken);
     }
 
-    // Removes a waiter from the queue, or returns null if its wait has already completed. If a writer is removed, the readers behind it
-    // might be able to acquire the lock.
+    // Removes a waiter from the queue and returns the lock's oldest holder. Returns null if the waiter has already left the queue. If a
+    // writer is removed, the readers behind it might be able to acquire the lock.
     private IHolder? RemoveWaiter(LockWaiter waiter)
     {
         var now = _leases.Now();

@@ -15,9 +15,13 @@ internal struct PendingGrants
     public void Add(LockWaiter waiter, InMemoryLease lease)
     {
         if (_first is null)
+        {
             _first = (waiter, lease);
-        else
-            (_others ??= []).Add((waiter, lease));
+            return;
+        }
+
+        _others ??= [];
+        _others.Add((waiter, lease));
     }
 
     /// <summary>Notifies the waiters in acquisition order.</summary>

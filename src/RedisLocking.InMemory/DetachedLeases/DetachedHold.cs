@@ -15,7 +15,8 @@ internal sealed class DetachedHold : IHolder, ILifetimeOwner
     public DetachedHold(DetachedGrant grant, LockMode mode, TimeProvider time, GrantMoment now)
     {
         _time = time;
-        _grantedAt = _renewedAt = now.Timestamp;
+        _grantedAt = now.Timestamp;
+        _renewedAt = now.Timestamp;
         _alarm = new HoldAlarm(time);
         Grant = grant;
         LeaseId = grant.LeaseId;
@@ -43,8 +44,17 @@ internal sealed class DetachedHold : IHolder, ILifetimeOwner
     /// </summary>
     public List<AttachedLease> Attached { get; } = [];
 
-    public TimeSpan ExpiresIn =>
-        Attached.Count > 0 ? Grant.Ttl : TimeSpan.FromTicks(Math.Max(0, (Grant.Ttl - _time.GetElapsedTime(Volatile.Read(ref _renewedAt))).Ticks));
+    public TimeSpan ExpiresIn
+    {
+        get
+        {
+            if (Attached.Count > 0)
+                return Grant.Ttl;
+
+            var remaining = Grant.Ttl - _time.GetElapsedTime(Volatile.Read(ref _renewedAt));
+            return remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
+        }
+    }
 
     /// <summary>Returns the remaining minimum hold time, or null if none remains.</summary>
     public TimeSpan? MinHoldLeftAt(GrantMoment now) => Grant.Terms.MinHoldLeftAfter(_time.GetElapsedTime(_grantedAt, now.Timestamp));

@@ -44,7 +44,8 @@ internal sealed class InMemoryElection(InMemoryLock candidate, LockTable table) 
         var campaignWait = new CampaignWait(wait, table.Time);
         while (true)
         {
-            if (await candidate.TryAcquireAsync(campaignWait.Remaining, cancellationToken).ConfigureAwait(false) is not InMemoryLeadership leadership)
+            var lease = await candidate.TryAcquireAsync(campaignWait.Remaining, cancellationToken).ConfigureAwait(false);
+            if (lease is not InMemoryLeadership leadership)
                 return null;
             if (leadership.TryProclaim(value))
                 return leadership;

@@ -29,5 +29,10 @@ internal sealed class InMemoryLeadership(LeaseGrant grant, ILeaseTable table) : 
     }
 
     /// <summary>Proclaims a value. Returns false if this lease no longer leads.</summary>
-    public bool TryProclaim(string value) => IsLive && Table.Proclaim(this, value, () => Volatile.Write(ref _value, value));
+    public bool TryProclaim(string value)
+    {
+        if (!IsLive)
+            return false;
+        return Table.Proclaim(this, value, whileLeading: () => Volatile.Write(ref _value, value));
+    }
 }

@@ -15,9 +15,16 @@ internal sealed class InMemoryResponseStore(TimeProvider time) : IAnswerStore
         ArgumentNullException.ThrowIfNull(name);
         lock (_gate)
         {
-            if (Find_NeedsGate(name) is { } record && (record.Answer is not null || !record.IsOf(request) || record.Token > token))
-                return new(record);
-            return new(Write_NeedsGate(name, new AnswerRecord(token, request, Answer: null), keepFor));
+            if (Find_NeedsGate(name) is { } existing)
+            {
+                var keepsExisting = existing.Answer is not null || !existing.IsOf(request) || existing.Token > token;
+                if (keepsExisting)
+                    return new(existing);
+            }
+
+            var record = new AnswerRecord(token, request, Answer: null);
+            Write_NeedsGate(name, record, keepFor);
+            return new(record);
         }
     }
 
@@ -43,7 +50,7 @@ internal sealed class InMemoryResponseStore(TimeProvider time) : IAnswerStore
     private AnswerRecord? Find_NeedsGate(LockName name) =>
         _records.TryGetValue(name, out var found) && found.ExpiresAt > time.GetUtcNow() ? found.Record : null;
 
-    private AnswerRecord Write_NeedsGate(LockName name, AnswerRecord record, TimeSpan keepFor)
+    private void Write_NeedsGate(LockName name, AnswerRecord record, TimeSpan keepFor)
     {
         var now = time.GetUtcNow();
         _records[name] = (record, now + keepFor);
@@ -53,7 +60,5 @@ internal sealed class InMemoryResponseStore(TimeProvider time) : IAnswerStore
                 _records.Remove(expired);
             _cleanupThreshold = Math.Max(MinCleanupThreshold, 2 * _records.Count);
         }
-
-        return record;
     }
 }

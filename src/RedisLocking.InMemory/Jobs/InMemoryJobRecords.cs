@@ -38,7 +38,10 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         Occurrences.ThrowIfInvalid(occurrence, lease.Name);
         return UpdateAsync(lease, (record, isHeld) =>
         {
-            var status = isHeld ? record.Status : throw JobLease.LostBeforeRun(lease.Name);
+            if (!isHeld)
+                throw JobLease.LostBeforeRun(lease.Name);
+
+            var status = record.Status;
             if (status.GetFinalOutcome(occurrence) is { } settled)
                 return JobStart.Rejected(settled);
             if (occurrence == status.LastStarted && record.Token == lease.FencingToken)
@@ -65,8 +68,8 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
                 throw Occurrences.CreateAlreadySettledException(occurrence, lease.Name);
 
             var scheduler = record.Token == lease.FencingToken ? record.Status.StartedBy : null;
-            var status = (occurrence == record.Status.LastStarted ? record : StartAttempt(record, lease, occurrence, attempt: 1, scheduler)).Status;
-            status = status with { LastCompleted = status.LastStarted, LastSuccess = status.Now, StartedBy = scheduler };
+            var started = occurrence == record.Status.LastStarted ? record : StartAttempt(record, lease, occurrence, attempt: 1, scheduler);
+            var status = started.Status with { LastCompleted = started.Status.LastStarted, LastSuccess = started.Status.Now, StartedBy = scheduler };
             _records[lease.Name] = new Record(status, lease.FencingToken, lease.FencingToken);
             return true;
         });
@@ -84,14 +87,17 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         }).ConfigureAwait(false);
     }
 
-    private static Record StartAttempt(Record record, JobLease lease, DateTimeOffset occurrence, int attempt, JobScheduler? scheduler) =>
-        occurrence - record.Status.Now > Occurrences.MaxAhead
-            ? throw Occurrences.CreateTooFarAheadException(occurrence, lease.Name, record.Status.Now)
-            : record with
-            {
-                Status = record.Status with { LastStarted = occurrence.ToUniversalTime(), Attempts = attempt, StartedBy = scheduler },
-                Token = lease.FencingToken,
-            };
+    private static Record StartAttempt(Record record, JobLease lease, DateTimeOffset occurrence, int attempt, JobScheduler? scheduler)
+    {
+        if (occurrence - record.Status.Now > Occurrences.MaxAhead)
+            throw Occurrences.CreateTooFarAheadException(occurrence, lease.Name, record.Status.Now);
+
+        return record with
+        {
+            Status = record.Status with { LastStarted = occurrence.ToUniversalTime(), Attempts = attempt, StartedBy = scheduler },
+            Token = lease.FencingToken,
+        };
+    }
 
     private ValueTask<T> UpdateAsync<T>(JobLease lease, Func<Record, bool, T> change)
     {

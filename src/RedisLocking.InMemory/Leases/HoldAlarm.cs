@@ -14,7 +14,8 @@ internal sealed class HoldAlarm(TimeProvider time)
     public void Start(long since, TimeSpan span, Action callback)
     {
         var alarm = new Alarm(time, since, span, callback);
-        Interlocked.Exchange(ref _alarm, alarm)?.Dispose();
+        var previous = Interlocked.Exchange(ref _alarm, alarm);
+        previous?.Dispose();
         alarm.Start();
         if (_isStopped)
             alarm.Dispose(); // Stop might have run before this alarm was visible to it.

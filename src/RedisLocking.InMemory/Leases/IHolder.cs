@@ -19,7 +19,7 @@ internal interface IHolder
     /// </summary>
     LinkedListNode<IHolder> Node { get; }
 
-    /// <summary>Notifies the holder that the table has revoked its lease. Call this method outside the gate.</summary>
+    /// <summary>Notifies the holder that the table has revoked its lease. The caller must not hold the gate.</summary>
     /// <param name="reason">The reason, as a clause that completes an error message.</param>
     void Revoke(string reason);
 }

@@ -17,9 +17,12 @@ internal static class EndActions
 {
     public static void Add(ref Action? field, Action action)
     {
-        Action? previous;
-        do
-            previous = Volatile.Read(ref field);
-        while (Interlocked.CompareExchange(ref field, previous + action, previous) != previous);
+        while (true)
+        {
+            var previous = Volatile.Read(ref field);
+            var observed = Interlocked.CompareExchange(ref field, previous + action, previous);
+            if (observed == previous)
+                return;
+        }
     }
 }

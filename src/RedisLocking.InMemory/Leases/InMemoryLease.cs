@@ -29,7 +29,8 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
         LeaseId = grant.LeaseId;
         Terms = grant.Terms;
         Node = new LinkedListNode<IHolder>(this);
-        _grantedAt = _minHoldStart = grant.GrantedAt;
+        _grantedAt = grant.GrantedAt;
+        _minHoldStart = grant.GrantedAt;
         _time = grant.Time;
         _table = table;
     }
@@ -109,7 +110,7 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
 
     public void Revoke(string reason)
     {
-        Interlocked.CompareExchange(ref _lossReason, reason, null);
+        Interlocked.CompareExchange(ref _lossReason, reason, comparand: null);
         Lose();
     }
 

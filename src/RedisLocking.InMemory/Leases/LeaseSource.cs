@@ -18,7 +18,7 @@ internal sealed class LeaseSource(TimeProvider time)
     public TimeProvider Time => time;
 
     /// <summary>
-    /// Shares the token counter with other sources whose fake clocks started at the same time. Call this method before the first
+    /// Shares the token counter with other sources whose fake clocks started at the same time. This must be done before the first
     /// acquisition.
     /// </summary>
     public void ContinueTokens()
@@ -28,8 +28,7 @@ internal sealed class LeaseSource(TimeProvider time)
     }
 
     /// <summary>
-    /// Reads the clock. Call it before entering the table's gate, because the clock may be the application's code, which
-    /// must not run under the gate.
+    /// Reads the clock. The caller must not hold the table's gate, because the clock can be application code.
     /// </summary>
     public GrantMoment Now() => new(time.GetTimestamp(), (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
 
@@ -50,7 +49,8 @@ internal sealed class LeaseSource(TimeProvider time)
         {
             var last = Volatile.Read(ref _lastToken.Value);
             var next = Math.Max(last + 1, moment.UnixMicroseconds);
-            if (Interlocked.CompareExchange(ref _lastToken.Value, next, last) == last)
+            var observed = Interlocked.CompareExchange(ref _lastToken.Value, next, last);
+            if (observed == last)
                 return new FencingToken(next);
         }
     }

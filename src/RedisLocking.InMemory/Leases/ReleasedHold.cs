@@ -32,7 +32,7 @@ internal sealed class ReleasedHold : IHolder
 
     public TimeSpan ExpiresIn => TimeSpan.FromTicks(Math.Max(0, (_remaining - _time.GetElapsedTime(_releasedAt)).Ticks));
 
-    /// <summary>Invokes the callback when the remaining time has elapsed. Call this method once, outside the gate.</summary>
+    /// <summary>Invokes the callback when the remaining time has elapsed. Must be called only once, outside the gate.</summary>
     public void StartAlarm(Action callback) => _alarm.Start(_releasedAt, _remaining, callback);
 
     public void StopAlarm() => _alarm.Stop();

@@ -18,25 +18,35 @@ internal static class GuardLeases
     public static ILeaseTable GetTable(IReadOnlyCollection<InMemoryLease> leases)
     {
         var first = leases.First();
-        return leases.FirstOrDefault(lease => lease.Table != first.Table) is { } other
-            ? throw new ArgumentException(
-                $"The leases of '{first.Name}' and '{other.Name}' belong to two providers. A transaction can depend only on leases of one provider.", "request")
-            : first.Table;
+        var other = leases.FirstOrDefault(lease => lease.Table != first.Table);
+        if (other is not null)
+        {
+            throw new ArgumentException(
+                $"The leases of '{first.Name}' and '{other.Name}' belong to two providers. A transaction can depend only on leases of one provider.", "request");
+        }
+
+        return first.Table;
     }
 
     private static void Collect(TransactionRequest request, HashSet<InMemoryLease> leases)
     {
-        var lifetimes = request.Then.Concat(request.Else).Select(item => item.Lifetime?.Lease);
-        foreach (var lease in request.Comparisons.Select(item => item.Lease).Concat(lifetimes).OfType<ILockLease>())
+        var operations = request.Then.Concat(request.Else);
+        var comparedLeases = request.Comparisons.Select(comparison => comparison.Lease);
+        var lifetimeLeases = operations.Select(operation => operation.Lifetime?.Lease);
+        foreach (var lease in comparedLeases.Concat(lifetimeLeases).OfType<ILockLease>())
         {
-            leases.Add(lease as InMemoryLease
-                ?? throw new ArgumentException(
+            if (lease is not InMemoryLease inMemoryLease)
+            {
+                throw new ArgumentException(
                     $"The lease on lock '{lease.Name}' is a {lease.GetType().Name}. "
                     + $"A transaction in memory can depend only on leases of an {nameof(InMemoryLockProvider)}.",
-                    nameof(request)));
+                    nameof(request));
+            }
+
+            leases.Add(inMemoryLease);
         }
 
-        foreach (var nested in request.Then.Concat(request.Else).Select(item => item.Transaction).OfType<TransactionRequest>())
+        foreach (var nested in operations.Select(operation => operation.Transaction).OfType<TransactionRequest>())
             Collect(nested, leases);
     }
 }

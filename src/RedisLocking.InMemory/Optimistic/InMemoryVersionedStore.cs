@@ -86,7 +86,8 @@ public sealed class InMemoryVersionedStore : IVersionedStore
         {
             _lifetimes.RemoveExpired_NeedsGate(_history, now);
             var step = new MemoryStep(_entries, _history, _lifetimes, held, owners, now);
-            return step.Commit(step.Execute(request));
+            var reply = step.Execute(request);
+            return step.Commit(reply);
         }
     }
 

@@ -4,7 +4,7 @@ using RedisLocking.Sessions;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>Finds the leases and sessions that the entries of a transaction are bound to. Don't call it while holding a gate.</summary>
+/// <summary>Finds the leases and sessions that the entries of a transaction are bound to. The caller must not hold a gate.</summary>
 internal static class LifetimeOwners
 {
     /// <summary>Returns the owner of each lifetime. Detached leases that no longer exist are omitted.</summary>

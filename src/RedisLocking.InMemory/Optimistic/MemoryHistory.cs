@@ -91,8 +91,10 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
             Task changed;
             lock (gate)
                 changed = _changed.Task;
-            (var changes, position, var hasMore) = Scan(range, position, StoreLimits.MaxNumber, PageSize, cancellationToken);
-            if (ChangePages.CreateForWatch(changes, position, hasMore, ref reported) is { } page)
+            var (changes, reached, hasMore) = Scan(range, position, StoreLimits.MaxNumber, PageSize, cancellationToken);
+            position = reached;
+            var page = ChangePages.CreateForWatch(changes, position, hasMore, ref reported);
+            if (page is not null)
                 yield return page;
             else if (!hasMore)
                 await WaitAsync(changed, cancellationToken).ConfigureAwait(false);
@@ -102,7 +104,11 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
     /// <summary>Records the states that a transaction is about to change. The caller must hold the gate.</summary>
     public void Record(IEnumerable<string> changed, long revision)
     {
-        if (_states?.Record(changed, revision) == true)
+        if (_states is null)
+            return;
+
+        var hasChanges = _states.Record(changed, revision);
+        if (hasChanges)
             NotifyWatchers();
     }
 

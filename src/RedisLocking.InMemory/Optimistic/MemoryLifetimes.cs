@@ -34,20 +34,28 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
         if (expiration.Owner is not { } owner)
             return;
         if (!_byOwner.TryGetValue(owner, out var keys))
-            _byOwner[owner] = keys = new(StringComparer.Ordinal);
+        {
+            keys = new(StringComparer.Ordinal);
+            _byOwner[owner] = keys;
+        }
+
         keys.Add(key);
     }
 
-    /// <summary>Removes the expired entries. Call this method before reading anything, while holding the gate.</summary>
+    /// <summary>Removes the expired entries. Every read of the store must do this first.</summary>
     public void RemoveExpired_NeedsGate(MemoryHistory history, long time)
     {
-        if (_byTime.Count > 0 && _byTime.Min.Time <= time)
-            Remove_NeedsGate(history, [.. _byTime.TakeWhile(expiration => expiration.Time <= time).Select(expiration => expiration.Key)], time);
+        var hasExpiredEntries = _byTime.Count > 0 && _byTime.Min.Time <= time;
+        if (!hasExpiredEntries)
+            return;
+
+        var expired = _byTime.TakeWhile(expiration => expiration.Time <= time);
+        Remove_NeedsGate(history, [.. expired.Select(expiration => expiration.Key)], time);
     }
 
     /// <summary>
-    /// Arranges for the entries of leases and sessions to be removed when those become invalid. Call this method after the entries are
-    /// written, without holding a gate.
+    /// Arranges for the entries of leases and sessions to be removed when those become invalid. The entries must already be written, and
+    /// the caller must not hold a gate.
     /// </summary>
     public void Track(MemoryHistory history, IEnumerable<ILifetimeOwner> owners)
     {
@@ -97,7 +105,8 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
         foreach (var batch in keys.Chunk(StoreLimits.MaxOperations))
         {
             var step = new MemoryStep(committed, history, this, new HashSet<InMemoryLease>(), new Dictionary<Lifetime, ILifetimeOwner>(), time);
-            step.Commit(step.Execute(new TransactionRequest([], [.. batch.Select(Operation.Delete)], [])));
+            var reply = step.Execute(new TransactionRequest([], [.. batch.Select(Operation.Delete)], []));
+            step.Commit(reply);
         }
     }
 }

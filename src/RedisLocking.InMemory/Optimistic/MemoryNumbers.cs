@@ -17,7 +17,8 @@ internal sealed class MemoryNumbers
         var storedRange = _ranges.GetValueOrDefault(name);
         if (storedRange is not null && requestedRange is not null && storedRange != requestedRange)
             throw new SequenceRangeException(name, storedRange);
-        var range = storedRange ?? requestedRange ?? SequenceOptions.Unbounded;
+        var knownRange = storedRange ?? requestedRange;
+        var range = knownRange ?? SequenceOptions.Unbounded;
         return (SequenceSteps.ClampToRange(range, _next.GetValueOrDefault(name, range.Minimum)), range);
     }
 

@@ -20,7 +20,8 @@ internal sealed class MemorySequence(string name, SequenceOptions? requestedRang
         lock (gate)
         {
             var (first, range) = numbers.Find(name, requestedRange);
-            numbers.Set(name, SequenceSteps.Advance(range, first, count) ?? throw SequenceSteps.CreateExhaustedException(range, name, first, count));
+            var next = SequenceSteps.Advance(range, first, count) ?? throw SequenceSteps.CreateExhaustedException(range, name, first, count);
+            numbers.Set(name, next);
             return new(new SequenceRange(first, count, range));
         }
     }

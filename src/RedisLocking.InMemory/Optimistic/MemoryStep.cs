@@ -26,7 +26,10 @@ internal sealed class MemoryStep(
     public TransactionReply Execute(TransactionRequest request)
     {
         var succeeded = request.Comparisons.All(IsMet);
-        return new TransactionReply(succeeded, 0, [.. (succeeded ? request.Then : request.Else).Select(Execute)]);
+        var operations = succeeded ? request.Then : request.Else;
+
+        // Commit sets the revision.
+        return new TransactionReply(succeeded, Revision: 0, [.. operations.Select(Execute)]);
     }
 
     /// <summary>Commits the changes.</summary>
@@ -35,7 +38,11 @@ internal sealed class MemoryStep(
     {
         if (_conflicts.Count > 0)
             throw new VersionConflictException([.. _conflicts.Values]);
-        history.Record(_entries.Where(item => item.Value is not null || committed.Entries.ContainsKey(item.Key)).Select(item => item.Key), _revision);
+        // Deleting an entry that didn't exist before the transaction isn't a change.
+        var changedKeys = _entries
+            .Where(item => item.Value is not null || committed.Entries.ContainsKey(item.Key))
+            .Select(item => item.Key);
+        history.Record(changedKeys, _revision);
         foreach (var (key, entry) in _entries)
         {
             Set(committed.Entries, key, entry);
@@ -134,7 +141,7 @@ internal sealed class MemoryStep(
         _expirations.Remove(key);
         if (operation.Lifetime is { } lifetime)
             _expirations[key] = GetExpiration(lifetime);
-        UpdateGroup(key, before is null ? 1 : 0);
+        UpdateGroup(key, memberDelta: before is null ? 1 : 0);
         return after;
     }
 
@@ -144,9 +151,11 @@ internal sealed class MemoryStep(
             return new MemoryExpiration(now + (ttl.Ticks / TimeSpan.TicksPerMicrosecond), Owner: null);
         var owner = owners.GetValueOrDefault(lifetime);
         var isHeld = owner is InMemoryLease lease ? held.Contains(lease) : owner is { HasEnded: false };
-        return isHeld
-            ? new MemoryExpiration(Time: null, owner)
-            : throw LifetimeRules.CreateLeaseLostException(lifetime.Lease?.Name ?? lifetime.DetachedLease?.Name ?? "session");
+        if (isHeld)
+            return new MemoryExpiration(Time: null, owner);
+
+        var lockName = lifetime.Lease?.Name ?? lifetime.DetachedLease?.Name;
+        throw LifetimeRules.CreateLeaseLostException(lockName ?? "session");
     }
 
     // The version before the transaction is also accepted, because only this transaction can have changed the entry since then.
@@ -163,7 +172,7 @@ internal sealed class MemoryStep(
             return 0;
         _entries[key] = null;
         _expirations.Remove(key);
-        UpdateGroup(key, -1);
+        UpdateGroup(key, memberDelta: -1);
         return before.Version;
     }
 

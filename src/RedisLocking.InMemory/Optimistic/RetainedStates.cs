@@ -22,9 +22,15 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
 
     // The last removed change of any entry that isn't in _trimmed.
     private ChangePosition _dropped = ChangePosition.EndOf(first);
-    private long _floor = first;
-    private long _forgotten;
-    private long _swept;
+
+    // No entry can be read at a revision before this one.
+    private long _oldestReadableRevision = first;
+
+    // The revision of the latest deletion whose entry was removed from the history because of MaxAgeOfDeleted.
+    private long _lastDroppedDeletion;
+
+    // The revision up to which DropDeleted has examined the changes.
+    private long _deletionsCheckedUntil;
 
     public HistoryLimits Limits { get; set; } = new();
 
@@ -35,8 +41,10 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
         foreach (var key in changed)
         {
             var before = committed.Entries.GetValueOrDefault(key);
-            var position = new ChangePosition(revision, ++number);
-            Add(new RetainedState(key, position, before?.ModifyRevision ?? GetLastChange(key), before, lifetimes.GetExpirationTime_NeedsGate(key)));
+            number++;
+            var position = new ChangePosition(revision, number);
+            var since = before?.ModifyRevision ?? GetLastChange(key);
+            Add(new RetainedState(key, position, since, before, lifetimes.GetExpirationTime_NeedsGate(key)));
             if (Limits.MaxVersions is { } maxVersions)
                 TrimEntry(key, maxVersions, revision - WatchGracePeriodMicroseconds);
         }
@@ -56,7 +64,10 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
         var states = keys.Select(key => StateAfter(key, ChangePosition.EndOf(revision))).ToList();
 
         // An entry without any recorded change might have been deleted and then removed from the history.
-        var oldest = states.Select(state => state.Since > 0 ? state.Since : _forgotten).Append(_floor).Max();
+        var oldest = states
+            .Select(state => state.Since > 0 ? state.Since : _lastDroppedDeletion)
+            .Append(_oldestReadableRevision)
+            .Max();
         if (revision < oldest)
             throw new HistoryCompactedException(oldest);
         return [.. states.Select(state => isTime && state.End <= revision ? null : state.Entry)];
@@ -66,9 +77,17 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
     /// <exception cref="HistoryCompactedException">A change in the range might no longer be retained.</exception>
     public (IReadOnlyList<StoredChange> Changes, ChangePosition Reached, bool HasMore) Scan(KeyRange range, ChangePosition after, long last, int limit)
     {
-        if (_dropped.IsAfter(after) || _trimmed.Any(trimmed => trimmed.Value.IsAfter(after) && range.Contains(trimmed.Key)))
-            throw new HistoryCompactedException(_trimmed.Values.Append(_dropped).Select(position => position.Revision).Append(_floor).Max());
-        var next = _states.GetAfter(after).TakeWhile(state => state.Position.Revision <= last).Take(limit + 1).ToList();
+        var mightMissChanges = _dropped.IsAfter(after) || _trimmed.Any(trimmed => trimmed.Value.IsAfter(after) && range.Contains(trimmed.Key));
+        if (mightMissChanges)
+        {
+            var lastRemovedRevision = _trimmed.Values.Append(_dropped).Max(position => position.Revision);
+            throw new HistoryCompactedException(Math.Max(lastRemovedRevision, _oldestReadableRevision));
+        }
+
+        var next = _states.GetAfter(after)
+            .TakeWhile(state => state.Position.Revision <= last)
+            .Take(limit + 1)
+            .ToList();
         var page = next.Take(limit).ToList();
         var following = next.ElementAtOrDefault(limit);
         var reached = after;
@@ -87,7 +106,7 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
     /// <summary>Removes the changes of all entries up to a revision.</summary>
     public void DropUntil(long revision)
     {
-        _floor = Math.Max(_floor, revision);
+        _oldestReadableRevision = Math.Max(_oldestReadableRevision, revision);
         while (_states.First is { } oldest && oldest.Position.Revision <= revision)
         {
             MarkDroppedForAllEntries(oldest.Position);
@@ -99,7 +118,11 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
     {
         _states.Add(state);
         if (!_statesByKey.TryGetValue(state.Key, out var log))
-            _statesByKey[state.Key] = log = new StateLog();
+        {
+            log = new StateLog();
+            _statesByKey[state.Key] = log;
+        }
+
         log.Add(state);
     }
 
@@ -124,15 +147,17 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
 
     private void DropDeleted(long until)
     {
-        var absent = _states.GetAfter(ChangePosition.EndOf(_swept)).TakeWhile(state => state.Position.Revision <= until)
-            .Where(state => !committed.Entries.ContainsKey(state.Key)).ToList();
+        var absent = _states.GetAfter(ChangePosition.EndOf(_deletionsCheckedUntil))
+            .TakeWhile(state => state.Position.Revision <= until)
+            .Where(state => !committed.Entries.ContainsKey(state.Key))
+            .ToList();
         foreach (var deletion in absent.Where(state => GetLastChange(state.Key) == state.Position.Revision))
         {
-            _forgotten = deletion.Position.Revision;
+            _lastDroppedDeletion = deletion.Position.Revision;
             TrimEntry(deletion.Key, retainedCount: 0, until);
         }
 
-        _swept = Math.Max(_swept, until);
+        _deletionsCheckedUntil = Math.Max(_deletionsCheckedUntil, until);
     }
 
     private void TrimEntry(string key, int retainedCount, long until)

@@ -27,8 +27,8 @@ internal static class ValueOrder
 
         var reader = new Utf8JsonReader(entry.Value.Span);
         reader.Read();
-        var isComparable = reader.TokenType == (comparison.Target == ComparisonTarget.Text ? JsonTokenType.String : JsonTokenType.Number);
-        if (isComparable)
+        var expectedType = comparison.Target == ComparisonTarget.Text ? JsonTokenType.String : JsonTokenType.Number;
+        if (reader.TokenType == expectedType)
         {
             var order = comparison.Target == ComparisonTarget.Text
                 ? CompareTo(reader.GetString()!, comparison.Operand)

@@ -9,6 +9,9 @@ internal sealed class CallBatch
 {
     private const int MaxBytes = 64 * 1024;
 
+    // The call number and the TTL of the record precede the arguments of the calls.
+    private const int HeaderArgumentCount = 2;
+
     private readonly List<StoreCall> _calls;
     private int _size;
 
@@ -51,7 +54,7 @@ internal sealed class CallBatch
         return true;
     }
 
-    /// <summary>Removes the calls that have already completed. Call this method only before the batch is sent.</summary>
+    /// <summary>Removes the calls that have already completed. This is allowed only while no copy of the batch might have run.</summary>
     public void RemoveCompleted() => _calls.RemoveAll(call => call.IsCompleted);
 
     /// <summary>Builds the arguments of the script. A call that has completed keeps its position, but is not sent again.</summary>
@@ -59,11 +62,11 @@ internal sealed class CallBatch
     /// <param name="recordTtl">The time for which its record is retained, in milliseconds.</param>
     public RedisValue[] BuildArguments(RedisValue number, RedisValue recordTtl)
     {
-        var arguments = new RedisValue[2 + _calls.Count];
+        var arguments = new RedisValue[HeaderArgumentCount + _calls.Count];
         arguments[0] = number;
         arguments[1] = recordTtl;
         for (var index = 0; index < _calls.Count; index++)
-            arguments[2 + index] = _calls[index].IsCompleted ? CreateEmptyPart(_calls[index]) : _calls[index].Arguments;
+            arguments[HeaderArgumentCount + index] = _calls[index].IsCompleted ? CreateEmptyPart(_calls[index]) : _calls[index].Arguments;
         return arguments;
     }
 

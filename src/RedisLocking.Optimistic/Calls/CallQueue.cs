@@ -45,7 +45,8 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
         while (true)
         {
             var replies = await sending.ConfigureAwait(false);
-            if (TakeNextAfterCompletion(batch) is not { } next)
+            var next = TakeNextAfterCompletion(batch);
+            if (next is null)
             {
                 DeliverReplies(batch, replies);
                 return;
@@ -105,15 +106,22 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
 
     private CallBatch? TakeNext_NeedsGate(int limit)
     {
-        // While the server type is unknown, for example during an outage, limit the attempts in flight, because each of them might fail.
         if (_waiting.Count == 0)
             return null;
+
+        // Only a known Cluster is exempt from the limit. While the server type is unknown, for example during an outage, every attempt
+        // might fail.
         if (_inFlight >= Math.Min(limit, MaxInFlight) && !runner.Connection.Cluster.IsKnownToBeCluster)
             return null;
         _inFlight++;
         var batch = new CallBatch(_waiting.Dequeue(), _script);
-        while (runner.Connection.Cluster.IsKnownToBeStandalone && _waiting.TryPeek(out var next) && batch.TryAdd(next))
+        while (runner.Connection.Cluster.IsKnownToBeStandalone && _waiting.TryPeek(out var next))
+        {
+            if (!batch.TryAdd(next))
+                break;
             _waiting.Dequeue();
+        }
+
         return batch;
     }
 }

@@ -84,8 +84,8 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
             }
             else if (sending.IsRejected || call.Deadline - runner.Clock.Now <= ScriptRunner.MinAttemptTime)
             {
-                var reason = failure?.Message ?? runner.LastTransientError ?? ServerErrors.TimeoutReason;
-                call.OnFailure(new StoreUnavailableException(call.Name, reason, mayHaveHappened, failure));
+                var lastError = failure?.Message ?? runner.LastTransientError;
+                call.OnFailure(new StoreUnavailableException(call.Name, lastError ?? ServerErrors.TimeoutReason, mayHaveHappened, failure));
             }
         }
     }

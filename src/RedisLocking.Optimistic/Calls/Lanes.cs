@@ -10,22 +10,30 @@ namespace RedisLocking.Optimistic.Calls;
 /// </summary>
 internal sealed class Lanes
 {
-    private readonly string _client = RandomNumberGenerator.GetString("abcdefghijkmnpqrstuvwxyz23456789", 12);
+    private const string ClientIdAlphabet = "abcdefghijkmnpqrstuvwxyz23456789";
+    private const int ClientIdLength = 12;
+
+    private readonly string _client = RandomNumberGenerator.GetString(ClientIdAlphabet, ClientIdLength);
     private readonly ConcurrentStack<string> _free = new();
     private int _count;
     private long _calls;
 
     /// <summary>Rents a lane that no other call is using.</summary>
-    public string Rent() => _free.TryPop(out var lane)
-        ? lane
-        : string.Create(CultureInfo.InvariantCulture, $"{_client}:{Interlocked.Increment(ref _count)}");
+    public string Rent()
+    {
+        if (_free.TryPop(out var lane))
+            return lane;
+
+        var laneNumber = Interlocked.Increment(ref _count);
+        return string.Create(CultureInfo.InvariantCulture, $"{_client}:{laneNumber}");
+    }
 
     /// <summary>Returns a lane after its call has completed or was abandoned. The next call in the lane supersedes an abandoned call.</summary>
     public void Return(string lane) => _free.Push(lane);
 
     /// <summary>
-    /// Returns the number for a call, which is greater than the numbers of all previous calls in the lane. Call this method after renting
-    /// the lane.
+    /// Returns the number for a call. The caller must rent the lane first, so that the number is greater than the numbers of all previous
+    /// calls in that lane.
     /// </summary>
     public long NextNumber() => Interlocked.Increment(ref _calls);
 }

@@ -38,7 +38,13 @@ internal sealed class PartReply
     public StoredEntry? NextEntry(string key)
     {
         var version = NextNumber();
-        return version > 0 ? new StoredEntry(key, NextBytes(), version, NextNumber(), NextNumber()) : null;
+        if (version <= 0)
+            return null;
+
+        var value = NextBytes();
+        var createRevision = NextNumber();
+        var modifyRevision = NextNumber();
+        return new StoredEntry(key, value, version, createRevision, modifyRevision);
     }
 
     /// <summary>Splits the reply of a script into the replies to its parts.</summary>

@@ -17,8 +17,11 @@ internal sealed class PartWriter
     private const byte Text16 = 0xda;
     private const byte Text32 = 0xdb;
     private const int HeaderLength = 1 + sizeof(uint);
+    private const int MaxFixedInteger = 127;
+    private const int MaxFixedTextLength = 31;
+    private const int InitialCapacity = 128;
 
-    private byte[] _bytes = new byte[128];
+    private byte[] _bytes = new byte[InitialCapacity];
     private int _length = HeaderLength;
 
     /// <summary>Gets the number of values.</summary>
@@ -27,7 +30,7 @@ internal sealed class PartWriter
     public void Add(long number)
     {
         Count++;
-        if (number is >= 0 and <= 127)
+        if (number is >= 0 and <= MaxFixedInteger)
         {
             Append(1)[0] = (byte)number;
             return;
@@ -70,7 +73,7 @@ internal sealed class PartWriter
         Count++;
         switch (length)
         {
-            case < 32:
+            case <= MaxFixedTextLength:
                 Append(1)[0] = (byte)(FixedText | length);
                 break;
             case <= byte.MaxValue:

@@ -40,11 +40,14 @@ internal sealed class StoreCalls(ScriptRunner runner, StoreKeys keys, StoreMetri
         call.CancellationToken = cancellationToken;
         var startedAt = runner.Clock.Now;
         call.Deadline = startedAt + operationDeadline;
-        _queues.GetOrAdd(call.Kind, static (kind, calls) => new CallQueue(kind.Script, calls._sender, calls.Runner), this).Send(call);
+        var queue = _queues.GetOrAdd(call.Kind, static (kind, calls) => calls.CreateQueue(kind), this);
+        queue.Send(call);
         try
         {
             var reply = await call.Reply.ConfigureAwait(false);
-            return reply.Error is { } error ? throw call.ToException(error) : reply;
+            if (reply.Error is { } error)
+                throw call.ToException(error);
+            return reply;
         }
         finally
         {
@@ -56,5 +59,5 @@ internal sealed class StoreCalls(ScriptRunner runner, StoreKeys keys, StoreMetri
         }
     }
 
-    private ScriptRunner Runner => runner;
+    private CallQueue CreateQueue(CallKind kind) => new(kind.Script, _sender, runner);
 }

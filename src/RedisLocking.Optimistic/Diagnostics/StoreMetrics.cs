@@ -17,7 +17,13 @@ internal sealed class StoreMetrics : IDisposable
     public StoreMetrics(IMeterFactory? factory)
     {
         // A factory disposes the meters that it creates.
-        var meter = factory?.Create(MeterName) ?? (_ownMeter = new Meter(MeterName));
+        var meter = factory?.Create(MeterName);
+        if (meter is null)
+        {
+            meter = new Meter(MeterName);
+            _ownMeter = meter;
+        }
+
         _calls = meter.CreateHistogram(
             "redislocking.store.call.duration", "s", "The duration of a store call, by operation and result.", advice: LockMetrics.Durations);
         _watches = meter.CreateUpDownCounter<long>("redislocking.store.watches", "{watch}", "Watches that are open now.");

@@ -4,7 +4,10 @@ using RedisLocking.Optimistic.Keys;
 
 namespace RedisLocking.Optimistic.History;
 
-/// <summary>Represents the arguments of <c>changes.lua</c>.</summary>
+/// <summary>
+/// Represents the arguments of <c>changes.lua</c>. A witness is a change that a reader has already seen. If Redis no longer has it,
+/// Redis might have lost changes, for example in a failover.
+/// </summary>
 /// <param name="Readers">The range and cursor of each reader. The page starts at the earliest cursor.</param>
 /// <param name="Limit">The maximum number of changes that Redis examines, including changes outside the ranges.</param>
 internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cursor)> Readers, int Limit)
@@ -24,7 +27,7 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cur
     {
         var after = Readers.Select(reader => reader.Cursor.After).Min(ChangePositions.Order);
         var part = new PartWriter();
-        part.Add(1);
+        part.Add(1); // The number of keys.
         part.Add(ChangeIds.Format(after));
         part.Add(Last);
         part.Add(Limit);
@@ -33,12 +36,17 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cur
         part.Add(keys.Partition ?? "");
         part.Add(IsForWatches ? 1 : 0);
         part.Add(WantsNewest ? 1 : 0);
-        var witnesses = Readers.Select(reader => reader.Cursor.Witness).Concat(OtherWitnesses).OfType<ChangePosition>().ToHashSet();
+        var witnesses = Readers
+            .Select(reader => reader.Cursor.Witness)
+            .Concat(OtherWitnesses)
+            .OfType<ChangePosition>()
+            .ToHashSet();
         part.Add(witnesses.Count);
         foreach (var witness in witnesses)
             part.Add(ChangeIds.Format(witness));
 
         var ranges = new PartWriter();
+        // The script expects the single keys first, then the prefixes, and then the groups.
         AddRanges(ranges, after, range => range.IsSingle ? range.KeyPrefix : null);
         AddRanges(ranges, after, range => range.IsSingle ? null : range.KeyPrefix);
         AddRanges(ranges, after, range => range.GroupName);

@@ -6,6 +6,9 @@ namespace RedisLocking.Optimistic.History;
 /// <summary>Represents the reply of <c>changes.lua</c>. Each reader uses it to check whether the page is complete for its range and cursor.</summary>
 internal sealed class ChangeScan
 {
+    // A notice reports either a witness that is missing or a gap in the history.
+    private const int MissingWitnessNotice = 0;
+
     private readonly HashSet<ChangePosition> _missing = [];
     private readonly List<(string Key, ChangePosition End)> _gaps = [];
     private readonly ChangePosition _dropped;
@@ -14,6 +17,7 @@ internal sealed class ChangeScan
     /// <exception cref="InvalidOperationException">History is not enabled for the store.</exception>
     public ChangeScan(PartReply reply, bool hasNewest)
     {
+        // The reply starts with 0 if the history is disabled, and otherwise with the number of notices plus one.
         var noticeCount = reply.NextNumber() - 1;
         if (noticeCount < 0)
             throw HistoryRules.CreateNotEnabledException();
@@ -24,24 +28,24 @@ internal sealed class ChangeScan
         }
 
         for (; noticeCount > 0; noticeCount--)
-        {
-            if (reply.NextNumber() == 0)
-                _missing.Add(ChangeIds.Parse(reply.NextText()));
-            else
-                _gaps.Add((reply.NextText(), ChangeIds.Parse(reply.NextText())));
-        }
+            ReadNotice(reply);
 
-        Newest = hasNewest ? ChangeIds.ParseOptional(reply.NextText()) : null;
+        if (hasNewest)
+            Newest = ChangeIds.ParseOptional(reply.NextText());
         HasMore = reply.NextNumber() == 1;
-        NextExpiration = reply.NextNumber() is var milliseconds and > 0 ? TimeSpan.FromMilliseconds(milliseconds) : null;
+        var millisecondsToExpiration = reply.NextNumber();
+        NextExpiration = millisecondsToExpiration > 0 ? TimeSpan.FromMilliseconds(millisecondsToExpiration) : null;
         LastSeen = ChangeIds.ParseOptional(reply.NextText());
-        Reached = reply.NextNumber() == 1 && LastSeen is { } seen ? ChangePositions.AfterTransaction(seen.Revision) : LastSeen;
+        var endsTransaction = reply.NextNumber() == 1;
+        Reached = endsTransaction && LastSeen is { } seen ? ChangePositions.AfterTransaction(seen.Revision) : LastSeen;
+
         var changes = new StoredChange[reply.NextNumber()];
         for (var index = 0; index < changes.Length; index++)
         {
             var position = ChangeIds.Parse(reply.NextText());
             var key = reply.NextText();
-            changes[index] = new StoredChange(key, position, reply.NextEntry(key));
+            var entry = reply.NextEntry(key);
+            changes[index] = new StoredChange(key, position, entry);
         }
 
         Changes = changes;
@@ -78,9 +82,15 @@ internal sealed class ChangeScan
     }
 
     /// <summary>Returns the exception for a reader that relies on the witness if Redis has definitely lost it; otherwise, null.</summary>
-    public HistoryCompactedException? FindLossError(ChangePosition? witness) => witness is { } change && _missing.Contains(change) && change.IsAfter(_dropped)
-        ? new HistoryCompactedException(_oldestRevision, "Redis has lost changes that were read before, for example in a failover. List the entries again.")
-        : null;
+    public HistoryCompactedException? FindLossError(ChangePosition? witness)
+    {
+        var isLost = witness is { } change && _missing.Contains(change) && change.IsAfter(_dropped);
+        if (!isLost)
+            return null;
+
+        return new HistoryCompactedException(
+            _oldestRevision, "Redis has lost changes that were read before, for example in a failover. List the entries again.");
+    }
 
     /// <summary>Returns the exception for a reader at the cursor, or null if the page contains every change that the reader needs.</summary>
     public HistoryCompactedException? FindError(KeyRange range, ReadCursor cursor)
@@ -94,5 +104,20 @@ internal sealed class ChangeScan
         }
 
         return MightHaveLostChanges(cursor) ? new HistoryCompactedException(_oldestRevision) : null;
+    }
+
+    private void ReadNotice(PartReply reply)
+    {
+        var kind = reply.NextNumber();
+        if (kind == MissingWitnessNotice)
+        {
+            var witness = ChangeIds.Parse(reply.NextText());
+            _missing.Add(witness);
+            return;
+        }
+
+        var key = reply.NextText();
+        var end = ChangeIds.Parse(reply.NextText());
+        _gaps.Add((key, end));
     }
 }

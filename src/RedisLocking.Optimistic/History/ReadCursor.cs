@@ -24,13 +24,22 @@ internal sealed record ReadCursor(ChangePosition After, ChangePosition? Witness,
     {
         if (!reached.IsAfter(After))
             return this;
-        var earlier = Earlier switch
-        {
-            null => this,
-            _ when After.Revision - Earlier.After.Revision < MicrosecondsBetweenCursors => Earlier,
-            { Earlier.Earlier: { } earliest } => this with { Earlier = Earlier with { Earlier = earliest } },
-            _ => this,
-        };
-        return new ReadCursor(reached, witness, earlier);
+        return new ReadCursor(reached, witness, GetRewindTarget());
+    }
+
+    // Returns the cursor to which the successor of this cursor rewinds.
+    private ReadCursor GetRewindTarget()
+    {
+        if (Earlier is null)
+            return this;
+
+        var isCloseToEarlier = After.Revision - Earlier.After.Revision < MicrosecondsBetweenCursors;
+        if (isCloseToEarlier)
+            return Earlier;
+
+        // If the chain is full, remove the older of the two intermediate cursors.
+        if (Earlier.Earlier?.Earlier is { } earliest)
+            return this with { Earlier = Earlier with { Earlier = earliest } };
+        return this;
     }
 }

@@ -31,11 +31,14 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         _keys = keys;
         _metrics = metrics;
         _wheel = new(() => new TimingWheel(clock));
-        _reader = new WatchReader(
-            query => ScanAsync(query, CancellationToken.None),
-            () =>
-                new LeaderChangeSignal(
-                    connection, _wheel.Value, clock, keys.ChangedChannel(connection.Cluster.IsKnownToBeCluster ? keys.Range(KeyRange.All) : null)));
+        _reader = new WatchReader(query => ScanAsync(query, CancellationToken.None), CreateChangeSignal);
+
+        LeaderChangeSignal CreateChangeSignal()
+        {
+            var wheel = _wheel.Value;
+            StoreKey? slotKey = connection.Cluster.IsKnownToBeCluster ? keys.Range(KeyRange.All) : null;
+            return new LeaderChangeSignal(connection, wheel, clock, keys.ChangedChannel(slotKey));
+        }
     }
 
     public async ValueTask EnableAsync(HistoryLimits limits, CancellationToken cancellationToken = default)
@@ -54,7 +57,8 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     public async ValueTask CompactAsync(long revision, CancellationToken cancellationToken = default)
     {
         HistoryRules.ValidateRevision(revision, nameof(revision));
-        if (await ManageAllAsync(CreatePart("compact", revision), cancellationToken).ConfigureAwait(false) == NoHistory)
+        var outcome = await ManageAllAsync(CreatePart("compact", revision), cancellationToken).ConfigureAwait(false);
+        if (outcome == NoHistory)
             throw HistoryRules.CreateNotEnabledException();
     }
 
@@ -75,7 +79,11 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         var cursor = ReadCursor.At(after);
         var scan = await ScanAsync(new ChangeQuery([(range, cursor)], limit) { Last = last }, cancellationToken).ConfigureAwait(false);
         if (scan.FindError(range, cursor) is { } error)
-            throw RecordMiss(error);
+        {
+            _metrics.RecordHistoryMiss();
+            throw error;
+        }
+
         return ChangePages.CreateForRead(scan.Changes, scan.Reached ?? after, scan.HasMore);
     }
 
@@ -86,19 +94,35 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         KeyRange range, ChangePosition? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(range);
-        var first = after ?? ChangePosition.EndOf(await ReadLastRevisionAsync(cancellationToken).ConfigureAwait(false));
+        ChangePosition first;
+        if (after is { } position)
+        {
+            first = position;
+        }
+        else
+        {
+            var lastRevision = await ReadLastRevisionAsync(cancellationToken).ConfigureAwait(false);
+            first = ChangePosition.EndOf(lastRevision);
+        }
+
         HistoryRules.ValidatePosition(first, nameof(after));
         var watch = _reader.Add(range, first);
         try
         {
             _metrics.WatchOpened();
-            while (await TakeAsync(watch, cancellationToken).ConfigureAwait(false) is { } page)
+            while (true)
             {
+                var page = await TakeAsync(watch, cancellationToken).ConfigureAwait(false);
+                if (page is null)
+                    break;
+
                 _metrics.RecordChanges(page.Changes.Count);
                 yield return page;
             }
 
-            ExceptionDispatchInfo.Throw(watch.Failure is HistoryCompactedException exception ? RecordMiss(exception) : watch.Failure!);
+            if (watch.Failure is HistoryCompactedException)
+                _metrics.RecordHistoryMiss();
+            ExceptionDispatchInfo.Throw(watch.Failure!);
         }
         finally
         {
@@ -107,8 +131,11 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         }
     }
 
-    public async Task<ChangeScan> ScanAsync(ChangeQuery query, CancellationToken cancellationToken) =>
-        new(await _calls.RunAsync(query.ToCall(_keys), cancellationToken).ConfigureAwait(false), query.WantsNewest);
+    public async Task<ChangeScan> ScanAsync(ChangeQuery query, CancellationToken cancellationToken)
+    {
+        var reply = await _calls.RunAsync(query.ToCall(_keys), cancellationToken).ConfigureAwait(false);
+        return new ChangeScan(reply, query.WantsNewest);
+    }
 
     /// <summary>Removes expired entries by making a call that has no other effect.</summary>
     /// <param name="slotKey">A key in the hash slot of the entries.</param>
@@ -124,7 +151,7 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     private static PartWriter CreatePart(string command, params ReadOnlySpan<long> numbers)
     {
         var part = new PartWriter();
-        part.Add(1);
+        part.Add(1); // The number of keys.
         part.Add(command);
         foreach (var number in numbers)
             part.Add(number);
@@ -148,14 +175,19 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         part.Add(keys.Count);
         foreach (var key in keys)
             part.Add(key);
-        var reply = await _calls.RunAsync(
-            new HistoryCall(HistoryCall.ReadsStates, [.. keys.Select(_keys.Entry)], part), cancellationToken).ConfigureAwait(false);
-        return reply.NextNumber() switch
+        var call = new HistoryCall(HistoryCall.ReadsStates, [.. keys.Select(_keys.Entry)], part);
+        var reply = await _calls.RunAsync(call, cancellationToken).ConfigureAwait(false);
+        var outcome = reply.NextNumber();
+        if (outcome == NoHistory)
+            throw HistoryRules.CreateNotEnabledException();
+        if (outcome == Compacted)
         {
-            NoHistory => throw HistoryRules.CreateNotEnabledException(),
-            Compacted => throw RecordMiss(new HistoryCompactedException(reply.NextNumber())),
-            _ => [.. keys.Select(key => reply.NextEntry(key))],
-        };
+            var oldestRevision = reply.NextNumber();
+            _metrics.RecordHistoryMiss();
+            throw new HistoryCompactedException(oldestRevision);
+        }
+
+        return [.. keys.Select(key => reply.NextEntry(key))];
     }
 
     // Each call removes a limited number of states, so that Redis can serve other clients in between.
@@ -179,11 +211,5 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         var call = new HistoryCall(kind, [slotKey ?? _keys.Range(KeyRange.All)], part);
         var reply = await _calls.RunAsync(call, cancellationToken).ConfigureAwait(false);
         return reply.NextNumber();
-    }
-
-    private HistoryCompactedException RecordMiss(HistoryCompactedException exception)
-    {
-        _metrics.RecordHistoryMiss();
-        return exception;
     }
 }

@@ -46,8 +46,10 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     /// <summary>Returns the next page, or null if the watch has a <see cref="Failure"/> and all pages before it have been returned.</summary>
     public Task<ChangePage?> TakeAsync()
     {
-        if (_pages.TryDequeue(out var queued) || Failure is not null)
+        if (_pages.TryDequeue(out var queued))
             return Task.FromResult<ChangePage?>(queued.Page);
+        if (Failure is not null)
+            return Task.FromResult<ChangePage?>(null);
         if (Stage == WatchStage.Paused)
             Stage = WatchStage.Behind;
         _consumer = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -59,11 +61,18 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     /// <param name="bytesRead">The total size of all reads so far.</param>
     public void Advance(ChangeScan scan, long bytesRead)
     {
-        if (_pages.Count == 0 && WitnessAhead?.IsAfter(Cursor.After) == false)
+        var hasPassedWitness = WitnessAhead is { } witness && !witness.IsAfter(Cursor.After);
+        if (_pages.Count == 0 && hasPassedWitness)
             WitnessAhead = null;
-        if (scan.MightHaveLostChanges(Cursor) && TryRewind())
+
+        if (scan.MightHaveLostChanges(Cursor) && FindRewindCursor() is { } earlier)
+        {
+            Rewind(earlier, WatchStage.Behind);
             return;
-        if ((scan.FindLossError(WitnessAhead) ?? scan.FindError(range, Cursor)) is { } error)
+        }
+
+        var error = scan.FindLossError(WitnessAhead) ?? scan.FindError(range, Cursor);
+        if (error is not null)
         {
             Fail(error);
             return;
@@ -84,9 +93,11 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
             return;
 
         var before = Cursor;
-        var changes = Select(scan.Changes);
-        Cursor = (changes is [.., var last] ? ReadCursor.At(last.Position) : before).MoveTo(reached, scan.LastSeen);
-        if (ChangePages.CreateForWatch(changes, reached, scan.HasMore, ref _reported) is not { } page)
+        var changes = FilterUnreadChanges(scan.Changes);
+        var earliest = changes is [.., var last] ? ReadCursor.At(last.Position) : before;
+        Cursor = earliest.MoveTo(reached, scan.LastSeen);
+        var page = ChangePages.CreateForWatch(changes, reached, scan.HasMore, ref _reported);
+        if (page is null)
             return;
 
         var delivered = TryWake(page);
@@ -97,23 +108,21 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     /// <summary>Drops the queued pages if the consumer is too slow. They are read again when the consumer requests them.</summary>
     public void PauseIfSlow(long bytesRead)
     {
-        if (_pages.TryPeek(out var oldest) && (_pages.Count > MaxPages || bytesRead - oldest.BytesRead > MaxBytes))
+        if (!_pages.TryPeek(out var oldest))
+            return;
+
+        var isTooSlow = _pages.Count > MaxPages || bytesRead - oldest.BytesRead > MaxBytes;
+        if (isTooSlow)
             Rewind(oldest.Before, WatchStage.Paused);
     }
 
     public void Fail(Exception failure)
     {
         Failure ??= failure;
-        TryWake(null);
+        TryWake(page: null);
     }
 
-    private bool TryRewind()
-    {
-        if ((_pages.TryPeek(out var oldest) ? oldest.Before : Cursor.Earlier) is not { } earlier)
-            return false;
-        Rewind(earlier, WatchStage.Behind);
-        return true;
-    }
+    private ReadCursor? FindRewindCursor() => _pages.TryPeek(out var oldest) ? oldest.Before : Cursor.Earlier;
 
     private void Rewind(ReadCursor earlier, WatchStage stage)
     {
@@ -123,18 +132,24 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
         Stage = stage;
     }
 
-    private IReadOnlyList<StoredChange> Select(IReadOnlyList<StoredChange> changes)
+    private IReadOnlyList<StoredChange> FilterUnreadChanges(IReadOnlyList<StoredChange> changes)
     {
         List<StoredChange>? matching = null;
         for (var index = 0; index < changes.Count; index++)
         {
             var change = changes[index];
             if (range.Contains(change.Key) && change.Position.IsAfter(Cursor.After))
-                (matching ??= []).Add(change);
+            {
+                matching ??= [];
+                matching.Add(change);
+            }
         }
 
-        // Watches of the same range share the list.
-        return matching?.Count == changes.Count ? changes : matching ?? (IReadOnlyList<StoredChange>)[];
+        if (matching is null)
+            return [];
+
+        // If all changes match, return the original list, so that watches of the same range share it.
+        return matching.Count == changes.Count ? changes : matching;
     }
 
     private bool TryWake(ChangePage? page)

@@ -53,7 +53,8 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
     {
         lock (_gate)
         {
-            if (_watches.Remove(watch) && _watches.Count == 0)
+            var removed = _watches.Remove(watch);
+            if (removed && _watches.Count == 0)
                 _idle?.TrySetResult();
         }
     }
@@ -92,17 +93,22 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
                 var isWoken = woken is null or { IsCompleted: true };
                 if (isWoken && signal is not null)
                     woken = await signal.NextAsync().ConfigureAwait(false);
-                if (Choose(isWoken, out var idle) is not { } chosen)
+                var chosen = Choose(isWoken, out var idle);
+                if (chosen is null)
                     return;
+
                 if (idle is not null)
                 {
                     await Task.WhenAny(idle, woken ?? idle, _closed.Task).ConfigureAwait(false);
+                    continue;
                 }
-                else if (await TryReadAsync(chosen).ConfigureAwait(false) is { } read)
+
+                var read = await TryReadAsync(chosen).ConfigureAwait(false);
+                if (read is not null)
                 {
                     signal ??= listen();
-                    if (read.NextExpiration is { } end)
-                        signal.WakeIn(end);
+                    if (read.NextExpiration is { } timeToExpiration)
+                        signal.WakeIn(timeToExpiration);
                 }
                 else if (woken is not null)
                 {
@@ -163,8 +169,10 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
             when (rejection.InnerException is StoreFailure { IsPermanent: true } && chosen.Count > 1 && !_closed.Task.IsCompleted)
         {
             // A single entry might have caused the error. Split the read, so that only the watches of that entry fail.
-            var first = await TryReadAsync(chosen[..(chosen.Count / 2)]).ConfigureAwait(false);
-            return await TryReadAsync(chosen[(chosen.Count / 2)..]).ConfigureAwait(false) ?? first;
+            var middle = chosen.Count / 2;
+            var first = await TryReadAsync(chosen[..middle]).ConfigureAwait(false);
+            var second = await TryReadAsync(chosen[middle..]).ConfigureAwait(false);
+            return second ?? first;
         }
         catch (Exception failure)
         {
@@ -191,7 +199,10 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
 
     private void Fail_NeedsGate(List<Watch> watches, Exception failure)
     {
-        foreach (var watch in watches.Where(_watches.Remove))
-            watch.Fail(failure);
+        foreach (var watch in watches)
+        {
+            if (_watches.Remove(watch))
+                watch.Fail(failure);
+        }
     }
 }

@@ -8,7 +8,7 @@ namespace RedisLocking.Optimistic.History;
 /// </summary>
 internal sealed class WatchScheduler
 {
-    // The number of witnesses is limited, because Redis looks up each one.
+    // Redis looks up the witness of each cursor (see ReadCursor), so their number is limited.
     private const int MaxWitnesses = 100;
 
     // A read from the oldest cursor also serves the watches that are further ahead. One in this many reads starts at the newest cursor
@@ -24,15 +24,20 @@ internal sealed class WatchScheduler
         var due = watches.Where(watch => watch.Stage == WatchStage.Due).ToList();
         if (!due.Exists(watch => watch.IsWaiting))
         {
-            // Otherwise their backlog would later delay watches that are up to date.
-            due.ForEach(watch => watch.Stage = WatchStage.Behind);
+            // No consumer is waiting for these watches. If they remained due, their backlog would later delay watches that are up to date.
+            foreach (var watch in due)
+                watch.Stage = WatchStage.Behind;
             due.Clear();
         }
 
-        var behind = watches.Where(watch => watch.Stage == WatchStage.Behind).OrderBy(watch => watch.Cursor.After, ChangePositions.Order).ToList();
+        var behind = watches
+            .Where(watch => watch.Stage == WatchStage.Behind)
+            .OrderBy(watch => watch.Cursor.After, ChangePositions.Order)
+            .ToList();
         var canCatchUp = behind.Exists(watch => watch.IsWaiting);
-        _wereDueLast = due.Count > 0 && !(_wereDueLast && canCatchUp);
-        return _wereDueLast || !canCatchUp ? due : CatchUp(behind);
+        var isTurnToCatchUp = canCatchUp && (_wereDueLast || due.Count == 0);
+        _wereDueLast = due.Count > 0 && !isTurnToCatchUp;
+        return isTurnToCatchUp ? CatchUp(behind) : due;
     }
 
     private List<Watch> CatchUp(List<Watch> behind)

@@ -27,8 +27,9 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     /// </summary>
     public StoreKey Range(KeyRange range)
     {
-        var tag = partition ?? range.GroupName ?? (range.IsSingle ? Entry(range.KeyPrefix!).Tag : EntryNames.FindGroup(range.KeyPrefix!)) ?? "";
-        return new(range.GroupName ?? (range.IsSingle ? range.KeyPrefix! : range.KeyPrefix + "*"), $"{prefix}:list:{{{tag}}}", tag);
+        var name = range.GroupName ?? GetKeyPattern(range);
+        var tag = partition ?? FindTag(range);
+        return new(name, $"{prefix}:list:{{{tag}}}", tag);
     }
 
     /// <summary>Returns the key that stores the progress of a scan that builds the index of a range (see <c>Listing/build.lua</c>).</summary>
@@ -75,12 +76,27 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
 
     private string SharedTag(StoreKey key) => cluster.NeedsEqualTags ? key.Tag : HashSlot.GetTag(key.Slot);
 
+    private static string GetKeyPattern(KeyRange range) => range.IsSingle ? range.KeyPrefix! : range.KeyPrefix + "*";
+
+    // Returns an empty string if the range doesn't map to one hash slot.
+    private string FindTag(KeyRange range)
+    {
+        if (range.GroupName is { } group)
+            return group;
+        if (range.IsSingle)
+            return Entry(range.KeyPrefix!).Tag;
+        return EntryNames.FindGroup(range.KeyPrefix!) ?? "";
+    }
+
     private static string EscapeGlob(string text) =>
         string.Concat(text.Select(character => character is '*' or '?' or '[' or ']' or '^' or '\\' ? $"\\{character}" : character.ToString()));
 
     private static StoreKey UseKeyAsTag(string key, string keyPrefix)
     {
-        var tag = key.Replace("%", "%25", StringComparison.Ordinal).Replace("{", "%7B", StringComparison.Ordinal).Replace("}", "%7D", StringComparison.Ordinal);
+        var tag = key
+            .Replace("%", "%25", StringComparison.Ordinal)
+            .Replace("{", "%7B", StringComparison.Ordinal)
+            .Replace("}", "%7D", StringComparison.Ordinal);
         return new(key, $"{keyPrefix}{{{tag}}}", tag);
     }
 }

@@ -28,21 +28,23 @@ internal sealed class EndedLeases(Func<StoreKey, Task> removeAsync)
         try
         {
             // Redis must release the lock before the entries can be removed. A lost lease isn't released here, because its holder might
-            // still be running. So might the holder of a lease whose session is closing, so this call must not count as the holder's own
-            // release.
+            // still be running. The holder of a lease whose session is closing might also still be running, so the lease is revoked
+            // instead of being released on the holder's behalf.
             if (!lost)
                 await lease.RevokeAsync().ConfigureAwait(false);
 
             // Leases that become invalid concurrently share one call.
-            if (Interlocked.Increment(ref _pendingCount) > 1)
+            var pending = Interlocked.Increment(ref _pendingCount);
+            if (pending > 1)
                 return;
-            int seen;
+
             do
             {
-                seen = Volatile.Read(ref _pendingCount);
+                var covered = Volatile.Read(ref _pendingCount);
                 await removeAsync(StoreKeys.Lock(lease.Name, lease.LockKey)).ConfigureAwait(false);
+                pending = Interlocked.Add(ref _pendingCount, -covered);
             }
-            while (Interlocked.Add(ref _pendingCount, -seen) > 0);
+            while (pending > 0);
         }
         catch (Exception error) when (error is LockUnavailableException or StoreUnavailableException or ObjectDisposedException)
         {

@@ -19,7 +19,8 @@ internal static class SessionLifetimes
         }
         catch (LockUnavailableException failure)
         {
-            throw new StoreUnavailableException(key, (failure.InnerException ?? failure).Message, mayHaveHappened: false, failure.InnerException ?? failure);
+            var cause = failure.InnerException ?? failure;
+            throw new StoreUnavailableException(key, cause.Message, mayHaveHappened: false, cause);
         }
     }
 }

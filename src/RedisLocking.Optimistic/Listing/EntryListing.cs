@@ -9,7 +9,8 @@ namespace RedisLocking.Optimistic.Listing;
 /// <summary>Lists entries with the index in Redis, and builds the index if there is none.</summary>
 internal sealed class EntryListing(StoreCalls calls, KeyScan scan, StoreKeys keys, ClusterDetection cluster)
 {
-    // A build restarts after a failover, and after each write by a process that runs the first release.
+    // A build restarts after a failover, and after each write by a process that runs the first release of this library, which doesn't
+    // maintain the index.
     private const int MaxBuilds = 20;
 
     private const int AllSlots = -1;
@@ -46,7 +47,9 @@ internal sealed class EntryListing(StoreCalls calls, KeyScan scan, StoreKeys key
         {
             for (var builds = 0; builds < MaxBuilds; builds++)
             {
-                if (await new IndexBuild(calls, scan, keys, rangeKey, slot == AllSlots ? null : slot).TryAsync().ConfigureAwait(false))
+                var build = new IndexBuild(calls, scan, keys, rangeKey, slot == AllSlots ? null : slot);
+                var isComplete = await build.TryAsync().ConfigureAwait(false);
+                if (isComplete)
                     return;
             }
 

@@ -64,7 +64,8 @@ internal sealed class IndexBuild(StoreCalls calls, KeyScan scan, StoreKeys keys,
 
     private async Task<BuildOutcome> StepAsync(StoreKey[] found, bool isLast)
     {
-        var call = new BuildCall([rangeKey, _progress, .. found], ++_steps, _build, isLast);
+        _steps++;
+        var call = new BuildCall([rangeKey, _progress, .. found], _steps, _build, isLast);
         var reply = await calls.RunAsync(call, CancellationToken.None).ConfigureAwait(false);
         var outcome = (BuildOutcome)reply.NextNumber();
         if (outcome == BuildOutcome.Continue)

@@ -36,19 +36,23 @@ internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey ra
             var key = reply.NextText();
             var version = reply.NextNumber();
             var value = reply.NextBytes();
-            entries[index] = new StoredEntry(key, value, version, reply.NextNumber(), reply.NextNumber());
+            var createRevision = reply.NextNumber();
+            var modifyRevision = reply.NextNumber();
+            entries[index] = new StoredEntry(key, value, version, createRevision, modifyRevision);
         }
 
-        return new RangeReply(entries, count, hasMore, reply.NextNumber());
+        var revision = reply.NextNumber();
+        return new RangeReply(entries, count, hasMore, revision);
     }
 
     private static byte[] Write(RangeRequest request, StoreKeys keys)
     {
-        // Members of the index, see Transactions/index.lua. No key has the byte 0xff, because it never occurs in UTF-8.
+        // The bounds refer to members of the index (see Transactions/index.lua), in the syntax of ZRANGEBYLEX: "[" includes the bound,
+        // and "(" excludes it. The byte 0xff never occurs in UTF-8, so it sorts after every key that has the prefix.
         var kind = request.Range.GroupName is { } group ? $"g{group}}}" : "k";
         var first = Encoding.UTF8.GetBytes($"[{kind}{request.Range.KeyPrefix}");
         var part = new PartWriter();
-        part.Add(1);
+        part.Add(1); // The number of keys.
         part.Add(first);
         part.Add(request.Range.IsSingle ? first : [(byte)'(', .. first.AsSpan(1), 0xff]);
         part.Add(request.After is { } after ? Encoding.UTF8.GetBytes($"({kind}{after}") : first);

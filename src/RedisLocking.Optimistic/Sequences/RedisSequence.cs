@@ -24,8 +24,11 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRang
         return done ? new SequenceRange(number, count, range) : throw SequenceSteps.CreateExhaustedException(range, Name, number, count);
     }
 
-    public async ValueTask<long> PeekAsync(CancellationToken cancellationToken = default) =>
-        (await CallAsync(SequenceCall.Reads, "peek", 0, cancellationToken).ConfigureAwait(false)).Number;
+    public async ValueTask<long> PeekAsync(CancellationToken cancellationToken = default)
+    {
+        var result = await CallAsync(SequenceCall.Reads, "peek", amount: 0, cancellationToken).ConfigureAwait(false);
+        return result.Number;
+    }
 
     public async ValueTask SetAsync(long number, CancellationToken cancellationToken = default)
     {
@@ -45,13 +48,14 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRang
     public async ValueTask<bool> TryReturnAsync(SequenceRange numbers, CancellationToken cancellationToken = default)
     {
         SequenceSteps.ThrowIfEmpty(numbers);
-        return (await CallAsync(SequenceCall.Writes, "return", numbers.Count, cancellationToken, numbers.First).ConfigureAwait(false)).Done;
+        var result = await CallAsync(SequenceCall.Writes, "return", numbers.Count, cancellationToken, numbers.First).ConfigureAwait(false);
+        return result.Done;
     }
 
     public async ValueTask SetRangeAsync(SequenceOptions range, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(range);
-        await CallAsync(new SequenceCall(SequenceCall.Writes, key, "range", 0, 0, range), cancellationToken).ConfigureAwait(false);
+        await CallAsync(new SequenceCall(SequenceCall.Writes, key, "range", amount: 0, first: 0, range), cancellationToken).ConfigureAwait(false);
     }
 
     private Task<(bool Done, long Number, SequenceOptions Range)> CallAsync(
@@ -64,6 +68,8 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRang
         var outcome = reply.NextNumber();
         var number = reply.NextNumber();
         var range = SequenceCall.ReadRange(reply);
-        return outcome == RangeMismatch ? throw new SequenceRangeException(Name, range) : (outcome != Rejected, number, range);
+        if (outcome == RangeMismatch)
+            throw new SequenceRangeException(Name, range);
+        return (outcome != Rejected, number, range);
     }
 }

@@ -40,17 +40,25 @@ internal sealed class SequenceCall(CallKind kind, StoreKey key, string command, 
     }
 
     /// <summary>Reads the range that applies.</summary>
-    public static SequenceOptions ReadRange(PartReply reply) => SequenceOptions.Range(reply.NextNumber(), reply.NextNumber(), reply.NextNumber() == 1);
+    public static SequenceOptions ReadRange(PartReply reply)
+    {
+        var minimum = reply.NextNumber();
+        var maximum = reply.NextNumber();
+        var cycles = reply.NextNumber() == 1;
+        return SequenceOptions.Range(minimum, maximum, cycles);
+    }
 
-    private static (long Minimum, long Maximum, int Cycles) GetRangeValues(SequenceOptions? range) =>
-        range is null
-            ? (SequenceOptions.Unbounded.Minimum, SequenceOptions.Unbounded.Maximum, RangeNotSpecified)
-            : (range.Minimum, range.Maximum, range.Cycle ? 1 : 0);
+    private static (long Minimum, long Maximum, int Cycles) GetRangeValues(SequenceOptions? range)
+    {
+        if (range is null)
+            return (SequenceOptions.Unbounded.Minimum, SequenceOptions.Unbounded.Maximum, RangeNotSpecified);
+        return (range.Minimum, range.Maximum, range.Cycle ? 1 : 0);
+    }
 
     private static byte[] Write(string command, long amount, long first, SequenceOptions? range)
     {
         var part = new PartWriter();
-        part.Add(1);
+        part.Add(1); // The number of keys.
         part.Add(command);
         part.Add(amount);
         part.Add(first);

@@ -29,10 +29,10 @@ internal sealed class EncodedTransaction
     {
         _keySpace = keySpace;
         _database = database;
-        var keys = _part.Reserve();
+        var keyCountOffset = _part.Reserve();
         _part.Add(MeteredCalls.Current?.MaxReadBytes ?? 0);
         Add(request);
-        _part.Set(keys, _keys.Count);
+        _part.Set(keyCountOffset, _keys.Count);
         Arguments = _part.ToArray();
     }
 
@@ -61,11 +61,11 @@ internal sealed class EncodedTransaction
     private void Add(IReadOnlyList<Operation> operations)
     {
         _part.Add(operations.Count);
-        var length = _part.Reserve();
-        var before = _part.Count;
+        var lengthOffset = _part.Reserve();
+        var countBefore = _part.Count;
         foreach (var operation in operations)
             Add(operation);
-        _part.Set(length, _part.Count - before);
+        _part.Set(lengthOffset, _part.Count - countBefore);
     }
 
     private void Add(Operation operation)
@@ -80,7 +80,7 @@ internal sealed class EncodedTransaction
                 _part.Add(operation.Lifetime is null ? "p" : "e");
                 _part.Add(GetOrAddKey(_keySpace.Entry(operation.Key)));
                 _part.Add(GetGroupPosition(operation.Key));
-                _part.Add((operation.ExpectedVersion + 1) ?? 0);
+                _part.Add((operation.ExpectedVersion + 1) ?? 0); // The version is incremented, so that 0 can mean any version.
                 _part.Add(operation.Value.Span);
                 if (operation.Lifetime is { } lifetime)
                     Add(lifetime, operation.Key);
@@ -115,12 +115,13 @@ internal sealed class EncodedTransaction
             return;
         }
 
-        var position = GetOrAddKey(comparison.Target switch
+        var key = comparison.Target switch
         {
             ComparisonTarget.GroupVersion => _keySpace.Group(comparison.Key),
             ComparisonTarget.NextNumber => _keySpace.Sequence(comparison.Key),
             _ => _keySpace.Entry(comparison.Key),
-        });
+        };
+        var position = GetOrAddKey(key);
         if (comparison is { Target: ComparisonTarget.Text, Operator: ComparisonOperator.Greater or ComparisonOperator.Less })
             _orderedAsText.Add(position);
         var operand = comparison.Target == ComparisonTarget.NextNumber
@@ -134,9 +135,12 @@ internal sealed class EncodedTransaction
     private void Add(ILockLease lease)
     {
         var redis = ValidateLease(lease);
-        Add("l=", GetOrAddKey(StoreKeys.Lock(redis.Name, redis.LockKey)), redis.PinLocally() ?? "");
+        var position = GetOrAddKey(StoreKeys.Lock(redis.Name, redis.LockKey));
+        var leaseId = redis.PinLocally();
+        Add("l=", position, leaseId ?? "");
     }
 
+    // A lifetime is encoded as a TTL in microseconds, the position of a lock key, and a lease ID. Unused values are 0 or empty.
     private void Add(Lifetime lifetime, string entry)
     {
         if (lifetime.Ttl is { } ttl)
@@ -194,7 +198,8 @@ internal sealed class EncodedTransaction
         var slot = _keySpace.Entry(entry).Slot;
         if (leases.Find(slot) is { } lease)
             return ResolveOwner(lease);
-        (_missingSlotLeases ??= []).Add((leases, slot));
+        _missingSlotLeases ??= [];
+        _missingSlotLeases.Add((leases, slot));
         return (redis.Lease.Name, leases.GetKeys(slot).Lock, NoLease);
     }
 
@@ -244,7 +249,8 @@ internal sealed class EncodedTransaction
         if (_positions.TryGetValue(key.Text, out var position))
             return position;
         _keys.Add(key);
-        return _positions[key.Text] = _keys.Count;
+        _positions[key.Text] = _keys.Count;
+        return _keys.Count;
     }
 
     private static string TargetLetter(ComparisonTarget target) => target switch

@@ -41,14 +41,40 @@ internal static class TransactionReplyReader
     private static OperationReply Read(PartReply reply, long revision, Operation operation) => operation.Kind switch
     {
         OperationKind.Get => new OperationReply(Entry: reply.NextEntry(operation.Key)),
-        OperationKind.Put =>
-            new OperationReply(Entry: new StoredEntry(operation.Key, operation.Value, reply.NextNumber(), reply.NextNumber(), reply.NextNumber())),
+        OperationKind.Put => ReadPut(reply, operation),
         OperationKind.Delete => new OperationReply(DeletedVersion: reply.NextNumber()),
-        OperationKind.GetGroup =>
-            new OperationReply(GroupVersion: reply.NextNumber()) { ChangedMember = reply.NextText() is { Length: > 0 } member ? member : null },
-        OperationKind.Next => new OperationReply { NextNumber = reply.NextNumber(), Range = SequenceCall.ReadRange(reply) },
-        _ => new OperationReply(Transaction: Read(reply, revision, operation.Transaction!, reply.NextNumber())),
+        OperationKind.GetGroup => ReadGroup(reply),
+        OperationKind.Next => ReadAllocation(reply),
+        _ => ReadNested(reply, revision, operation.Transaction!),
     };
+
+    private static OperationReply ReadPut(PartReply reply, Operation put)
+    {
+        var version = reply.NextNumber();
+        var createRevision = reply.NextNumber();
+        var modifyRevision = reply.NextNumber();
+        return new OperationReply(Entry: new StoredEntry(put.Key, put.Value, version, createRevision, modifyRevision));
+    }
+
+    private static OperationReply ReadGroup(PartReply reply)
+    {
+        var version = reply.NextNumber();
+        var changedMember = reply.NextText();
+        return new OperationReply(GroupVersion: version) { ChangedMember = string.IsNullOrEmpty(changedMember) ? null : changedMember };
+    }
+
+    private static OperationReply ReadAllocation(PartReply reply)
+    {
+        var nextNumber = reply.NextNumber();
+        var range = SequenceCall.ReadRange(reply);
+        return new OperationReply { NextNumber = nextNumber, Range = range };
+    }
+
+    private static OperationReply ReadNested(PartReply reply, long revision, TransactionRequest nested)
+    {
+        var executed = reply.NextNumber();
+        return new OperationReply(Transaction: Read(reply, revision, nested, executed));
+    }
 
     private static Exception ReadSequenceError(PartReply reply, IReadOnlyList<StoreKey> keys)
     {
@@ -66,7 +92,9 @@ internal static class TransactionReplyReader
         for (var index = 0; index < conflicts.Length; index++)
         {
             var key = keys[(int)reply.NextNumber() - 1].Name;
-            conflicts[index] = new VersionConflict(key, reply.NextNumber(), reply.NextEntry(key));
+            var expectedVersion = reply.NextNumber();
+            var current = reply.NextEntry(key);
+            conflicts[index] = new VersionConflict(key, expectedVersion, current);
         }
 
         return conflicts;

@@ -57,8 +57,11 @@ public sealed class VersionGroup
 
     /// <summary>Gets the version of the group, which is the revision of the last change of a member. Returns 0 if the group has no members.</summary>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
-    public async ValueTask<long> GetVersionAsync(CancellationToken cancellationToken = default) =>
-        (await ReadAsync([], cancellationToken).ConfigureAwait(false)).Version;
+    public async ValueTask<long> GetVersionAsync(CancellationToken cancellationToken = default)
+    {
+        var snapshot = await ReadAsync([], cancellationToken).ConfigureAwait(false);
+        return snapshot.Version;
+    }
 
     /// <summary>Changes members if the group still has the expected version. Either all changes are made, or none.</summary>
     /// <param name="expectedVersion">The version from a <see cref="GroupSnapshot"/>, or 0 if the group has no members yet.</param>
@@ -113,13 +116,17 @@ public sealed class VersionGroup
     internal static string ValidateName(string name)
     {
         EntryKey.Validate(name, "group name", nameof(name));
-        return name.AsSpan().IndexOfAny('{', '}') < 0
-            ? name
-            : throw new ArgumentException(
-                $"A group name must not contain braces, because braces enclose it in the keys of its members; this one is '{Printable.Text(name, 64)}'.",
-                nameof(name));
+        if (name.AsSpan().ContainsAny('{', '}'))
+        {
+            var quotedName = Printable.Text(name, EntryKey.MaxQuotedLength);
+            throw new ArgumentException(
+                $"A group name must not contain braces, because braces enclose it in the keys of its members; this one is '{quotedName}'.", nameof(name));
+        }
+
+        return name;
     }
 
     // A group has only a version, so the entry has no value.
-    private StoredEntry? CreateGroupEntry(long version) => version == 0 ? null : new StoredEntry(Name, default, version, 0, version);
+    private StoredEntry? CreateGroupEntry(long version) =>
+        version == 0 ? null : new StoredEntry(Name, Value: default, version, CreateRevision: 0, ModifyRevision: version);
 }

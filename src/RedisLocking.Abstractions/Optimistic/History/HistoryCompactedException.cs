@@ -13,8 +13,10 @@ public sealed class HistoryCompactedException : Exception
     public HistoryCompactedException(long oldestRevision)
         : base(
             string.Create(
-                CultureInfo.InvariantCulture, $"The history of these entries starts at revision {oldestRevision}. Earlier states are no longer retained.")) =>
-            OldestRevision = oldestRevision;
+                CultureInfo.InvariantCulture, $"The history of these entries starts at revision {oldestRevision}. Earlier states are no longer retained."))
+    {
+        OldestRevision = oldestRevision;
+    }
 
     /// <summary>Initializes a new instance of the <see cref="HistoryCompactedException"/> class with the specified message.</summary>
     /// <param name="oldestRevision">See <see cref="OldestRevision"/>.</param>
