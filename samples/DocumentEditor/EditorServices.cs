@@ -13,7 +13,8 @@ public static class EditorServices
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         builder.AddRedisLocks(connectionName: null, options => options.KeyPrefix = builder.KeySpace().Prefixed("locks"));
-        if (!await builder.AddRedisIfConfiguredAsync())
+        var usesRedis = await builder.AddRedisIfConfiguredAsync();
+        if (!usesRedis)
             services.AddInMemoryLocking();
 
         services.AddOptions<EditorOptions>().BindConfiguration("Editor")

@@ -29,13 +29,18 @@ if (options.Help)
 using var signals = new StopSignals();
 try
 {
-    var result = options.Json
-        ? await Job.RunAsync(options, new NoProgress(), signals.Token)
-        : await ProgressBars.ShowAsync(AnsiConsole.Console, options.Users, progress => Job.RunAsync(options, progress, signals.Token));
+    JobResult result;
     if (options.Json)
+    {
+        result = await Job.RunAsync(options, new NoProgress(), signals.Token);
         Console.WriteLine(JsonReport.Write(result));
+    }
     else
+    {
+        result = await ProgressBars.ShowAsync(AnsiConsole.Console, options.Users, progress => Job.RunAsync(options, progress, signals.Token));
         ConsoleReport.Write(AnsiConsole.Console, result);
+    }
+
 
     return result.WithLock.IsCorrect ? Success : Failure;
 }

@@ -23,8 +23,15 @@ public static class PointsEndpoints
         });
 
         endpoints.MapGet("/points/{userId:guid}", async (Guid userId, IPointsLedger ledger) =>
-            new PointsBalance(userId, await ledger.BalanceAsync(userId)));
+        {
+            var points = await ledger.BalanceAsync(userId);
+            return new PointsBalance(userId, points);
+        });
 
-        endpoints.MapGet("/points", async (IPointsLedger ledger) => new PointsTotal(await ledger.TotalAsync()));
+        endpoints.MapGet("/points", async (IPointsLedger ledger) =>
+        {
+            var total = await ledger.TotalAsync();
+            return new PointsTotal(total);
+        });
     }
 }

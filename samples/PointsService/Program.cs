@@ -2,7 +2,8 @@ using PointsService;
 using Samples.Storage;
 
 var builder = WebApplication.CreateBuilder(args);
-if (await builder.AddRedisIfConfiguredAsync())
+var usesRedis = await builder.AddRedisIfConfiguredAsync();
+if (usesRedis)
     builder.Services.AddSingleton<IPointsLedger, RedisPointsLedger>();
 else
     builder.Services.AddSingleton<IPointsLedger, MemoryPointsLedger>();

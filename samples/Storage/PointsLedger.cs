@@ -39,6 +39,9 @@ public sealed class RedisPointsLedger(SampleRedis redis) : IPointsLedger
     public async Task<int> BalanceAsync(Guid userId) =>
         (int)await redis.CallAsync(database => database.HashGetAsync(_key, userId.ToString()));
 
-    public async Task<long> TotalAsync() =>
-        (await redis.CallAsync(database => database.HashValuesAsync(_key))).Sum(points => (long)points);
+    public async Task<long> TotalAsync()
+    {
+        var balances = await redis.CallAsync(database => database.HashValuesAsync(_key));
+        return balances.Sum(points => (long)points);
+    }
 }

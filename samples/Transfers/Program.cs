@@ -31,7 +31,8 @@ var bank = new Bank(store);
 var accounts = TransferWork.AccountNames;
 foreach (var account in accounts)
     await bank.OpenAsync(account, TransferWork.InitialBalance);
-var expected = (await bank.ReadAsync(accounts)).Total;
+var initial = await bank.ReadAsync(accounts);
+var expected = initial.Total;
 
 using var workers = new WorkerPool(args.Length > 0 ? args[0] : "", keyPrefix, time);
 var working = redis is not null

@@ -13,9 +13,18 @@ public static class LookupEndpoints
     {
         // Returns every row for the name. The lock prevents more than one.
         endpoints.MapGet("/users", async (string? userName, IUserStore users) =>
-            UserName.TryParse(userName, out var name) ? Results.Ok(await users.FindAsync(name)) : Problems.InvalidUserName());
+        {
+            if (!UserName.TryParse(userName, out var name))
+                return Problems.InvalidUserName();
+
+            var rows = await users.FindAsync(name);
+            return Results.Ok(rows);
+        });
 
         endpoints.MapGet("/points/{userId:guid}", async (Guid userId, IPoints points) =>
-            new PointsResponse(userId, await points.BalanceAsync(userId)));
+        {
+            var balance = await points.BalanceAsync(userId);
+            return new PointsResponse(userId, balance);
+        });
     }
 }

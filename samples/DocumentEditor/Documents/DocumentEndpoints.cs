@@ -14,12 +14,23 @@ public static class DocumentEndpoints
     public static void MapDocuments(this IEndpointRouteBuilder endpoints)
     {
         endpoints.MapGet("/api/documents", async (IDocumentStore documents, EditorView editors, CancellationToken ct) =>
-            await Task.WhenAll((await documents.ListAsync()).Select(async document =>
-                new ListedDocument(document.Id, document.Title, await editors.FindAsync(document.Id, ct)))));
+        {
+            var all = await documents.ListAsync();
+            return await Task.WhenAll(all.Select(async document =>
+            {
+                var editor = await editors.FindAsync(document.Id, ct);
+                return new ListedDocument(document.Id, document.Title, editor);
+            }));
+        });
 
         endpoints.MapGet("/api/documents/{id:int}", async (int id, IDocumentStore documents, EditorView editors, CancellationToken ct) =>
-            await documents.FindAsync(id) is { } document
-                ? Results.Ok(new ShownDocument(id, document.Title, document.Text, document.SavedBy, await editors.FindAsync(id, ct)))
-                : Results.NotFound());
+        {
+            var document = await documents.FindAsync(id);
+            if (document is null)
+                return Results.NotFound();
+
+            var editor = await editors.FindAsync(id, ct);
+            return Results.Ok(new ShownDocument(id, document.Title, document.Text, document.SavedBy, editor));
+        });
     }
 }

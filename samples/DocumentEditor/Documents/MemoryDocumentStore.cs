@@ -59,8 +59,11 @@ public sealed class MemoryDocumentStore : IDocumentStore
         ArgumentNullException.ThrowIfNull(lease);
         lease.ThrowIfLost();
         if (lease.FencingToken < _highestTokens.GetValueOrDefault(lease.Name))
+        {
             throw new LockLostException(
                 lease.Name, $"A write under lock '{lease.Name}' was rejected because the store has a newer token than {lease.FencingToken}.");
+        }
+
         _highestTokens[lease.Name] = lease.FencingToken;
     }
 }

@@ -55,7 +55,8 @@ public sealed class PostgresDocumentStore(NpgsqlDataSource database, SqlFence fe
     private static async Task<Document?> FindAsync(NpgsqlConnection connection, int id)
     {
         await using var command = new NpgsqlCommand($"{Columns} WHERE id = $1", connection) { Parameters = { new() { Value = id } } };
-        return (await ReadAsync(command)).SingleOrDefault();
+        var documents = await ReadAsync(command);
+        return documents.SingleOrDefault();
     }
 
     private static async Task<IReadOnlyList<Document>> ReadAsync(NpgsqlCommand command)

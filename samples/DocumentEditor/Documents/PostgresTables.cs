@@ -6,6 +6,7 @@ namespace DocumentEditor.Documents;
 /// <summary>Creates missing tables and example documents at startup. Multiple instances can do so concurrently.</summary>
 public sealed class PostgresTables(NpgsqlDataSource database, SqlFence fence) : IHostedService
 {
+    // The advisory lock serializes instances that start concurrently. Its number is arbitrary.
     private const string Tables =
         """
         SELECT pg_advisory_xact_lock(4712);

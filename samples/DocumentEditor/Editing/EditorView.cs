@@ -10,10 +10,12 @@ public sealed class EditorView(ILockAdministration administration, TimeProvider 
 {
     public async Task<EditorInfo?> FindAsync(int id, CancellationToken ct)
     {
-        if (await administration.FindAsync(DocumentLock.Name(id), ct) is not { Holders: [var holder, ..] })
+        var info = await administration.FindAsync(DocumentLock.Name(id), ct);
+        if (info is not { Holders: [var holder, ..] })
             return null;
 
-        var since = time.GetUtcNow() - holder.Since.GetValueOrDefault(time.GetUtcNow());
-        return new EditorInfo(holder.Owner, (int)Math.Max(0, since.TotalSeconds));
+        var now = time.GetUtcNow();
+        var editTime = now - (holder.Since ?? now);
+        return new EditorInfo(holder.Owner, (int)Math.Max(0, editTime.TotalSeconds));
     }
 }

@@ -15,7 +15,7 @@ public static class SignInEndpoints
     {
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.AddAuthentication(StandInAuthentication.SchemeName)
-            .AddScheme<AuthenticationSchemeOptions, StandInAuthentication>(StandInAuthentication.SchemeName, null);
+            .AddScheme<AuthenticationSchemeOptions, StandInAuthentication>(StandInAuthentication.SchemeName, configureOptions: null);
         builder.Services.AddAuthorization();
     }
 

@@ -30,9 +30,9 @@ internal static class CommandLineParser
         {
             options = option switch
             {
-                "--servers" => options with { Servers = ReadNumber(option, remaining, 16) },
-                "--users" => options with { Users = ReadNumber(option, remaining, 10_000) },
-                "--requests" => options with { Requests = ReadNumber(option, remaining, 1_000) },
+                "--servers" => options with { Servers = ReadNumber(option, remaining, max: 16) },
+                "--users" => options with { Users = ReadNumber(option, remaining, max: 10_000) },
+                "--requests" => options with { Requests = ReadNumber(option, remaining, max: 1_000) },
                 "--redis" => options with { Redis = ReadEndpoint(option, remaining) },
                 "--json" => options with { Json = true },
                 "--help" or "-h" or "-?" => options with { Help = true },

@@ -58,7 +58,8 @@ internal sealed class PrivateRedis : IAsyncDisposable
 
         try
         {
-            return new PrivateRedis(server, await server.WhenReadyAsync(ready.Task, StartTimeout, cancellationToken));
+            var endpoint = await server.WhenReadyAsync(ready.Task, StartTimeout, cancellationToken);
+            return new PrivateRedis(server, endpoint);
         }
         catch
         {

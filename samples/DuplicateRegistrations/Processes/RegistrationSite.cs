@@ -36,7 +36,8 @@ internal sealed class RegistrationSite : IAsyncDisposable
                 ["Registration:UseLock"] = useLock.ToString(),
                 ["Registration:ThinkTime"] = ThinkTime.ToString("c"),
             };
-            site.Apis = await Task.WhenAll(Enumerable.Range(0, servers).Select(_ => site.StartAsync("UserRegistration", settings, cancellationToken)));
+            var starting = Enumerable.Range(0, servers).Select(_ => site.StartAsync("UserRegistration", settings, cancellationToken));
+            site.Apis = await Task.WhenAll(starting);
             return site;
         }
         catch

@@ -43,7 +43,8 @@ internal sealed partial class WebServer : IAsyncDisposable
 
         try
         {
-            return new WebServer(process, await process.WhenReadyAsync(listening.Task, StartTimeout, cancellationToken));
+            var address = await process.WhenReadyAsync(listening.Task, StartTimeout, cancellationToken);
+            return new WebServer(process, address);
         }
         catch
         {

@@ -19,14 +19,18 @@ internal sealed record LostAnswers(int Clients, int Lost, int Registered)
         var result = new LostAnswers(Math.Min(clients, MaxClients), Lost: 0, Registered: 0);
         for (var number = 0; number < result.Clients; number++)
         {
-            var name = $"hung-up-{number}";
+            var name = $"disconnected-{number}";
             var key = Guid.NewGuid();
             var api = site.Apis[number % site.Apis.Count];
             var nextApi = site.Apis[(number + 1) % site.Apis.Count];
-            var isLost = !await client.TryRegisterAsync(api, name, key, RegistrationSite.ThinkTime / 2, cancellationToken);
+            var receivedResponse = await client.TryRegisterAsync(api, name, key, RegistrationSite.ThinkTime / 2, cancellationToken);
+            if (!receivedResponse)
+                result = result with { Lost = result.Lost + 1 };
+
             var id = await client.RegisterAgainAsync(nextApi, name, key, cancellationToken);
-            var isRegistered = await client.RowsAsync(api, name, cancellationToken) is [var row] && row.Id == id;
-            result = result with { Lost = result.Lost + (isLost ? 1 : 0), Registered = result.Registered + (isRegistered ? 1 : 0) };
+            var rows = await client.RowsAsync(api, name, cancellationToken);
+            if (rows is [var row] && row.Id == id)
+                result = result with { Registered = result.Registered + 1 };
         }
 
         return result;

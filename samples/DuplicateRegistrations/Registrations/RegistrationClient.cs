@@ -7,6 +7,8 @@ namespace DuplicateRegistrations.Registrations;
 /// <summary>Sends HTTP requests to the API servers and the points service.</summary>
 internal sealed class RegistrationClient : IDisposable
 {
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
+
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(60) };
 
     public async Task<RegistrationOutcome> RegisterAsync(Uri api, string userName, CancellationToken cancellationToken)
@@ -17,8 +19,8 @@ internal sealed class RegistrationClient : IDisposable
             if (response.StatusCode == HttpStatusCode.Created)
                 return new RegistrationOutcome(OutcomeKind.Created, "created");
 
-            var problem = (await response.Content.ReadFromJsonAsync<Problem>(cancellationToken))?.Type;
-            return new RegistrationOutcome(GetKind(response.StatusCode, problem), $"status {(int)response.StatusCode}, {problem}");
+            var problem = await response.Content.ReadFromJsonAsync<Problem>(cancellationToken);
+            return new RegistrationOutcome(GetKind(response.StatusCode, problem?.Type), $"status {(int)response.StatusCode}, {problem?.Type}");
         }
         catch (Exception failure) when (failure is HttpRequestException or JsonException or TaskCanceledException { InnerException: TimeoutException })
         {
@@ -27,7 +29,7 @@ internal sealed class RegistrationClient : IDisposable
     }
 
     /// <summary>Sends a registration with an idempotency key, and disconnects after a timeout.</summary>
-    /// <returns>Whether the response arrived in time.</returns>
+    /// <returns>true if the response arrived in time; otherwise, false.</returns>
     public async Task<bool> TryRegisterAsync(Uri api, string userName, Guid key, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var disconnect = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -51,14 +53,19 @@ internal sealed class RegistrationClient : IDisposable
         {
             using var response = await SendAsync(api, userName, key, cancellationToken);
             if (response.StatusCode == HttpStatusCode.Created)
-                return (await response.Content.ReadFromJsonAsync<UserRow>(cancellationToken))!.Id;
-            if (response.StatusCode != HttpStatusCode.ServiceUnavailable
-                && GetKind(response.StatusCode, (await response.Content.ReadFromJsonAsync<Problem>(cancellationToken))?.Type) != OutcomeKind.InProgress)
             {
-                return null;
+                var user = await response.Content.ReadFromJsonAsync<UserRow>(cancellationToken);
+                return user!.Id;
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(20), cancellationToken);
+            if (response.StatusCode != HttpStatusCode.ServiceUnavailable)
+            {
+                var problem = await response.Content.ReadFromJsonAsync<Problem>(cancellationToken);
+                if (GetKind(response.StatusCode, problem?.Type) != OutcomeKind.InProgress)
+                    return null;
+            }
+
+            await Task.Delay(RetryDelay, cancellationToken);
         }
     }
 
@@ -66,15 +73,24 @@ internal sealed class RegistrationClient : IDisposable
     public Task CheckHealthAsync(Uri api, CancellationToken cancellationToken) => _http.GetStringAsync(new Uri(api, "health"), cancellationToken);
 
     /// <summary>Returns the rows that are stored for a user name.</summary>
-    public async Task<IReadOnlyList<UserRow>> RowsAsync(Uri api, string userName, CancellationToken cancellationToken) =>
-        await _http.GetFromJsonAsync<UserRow[]>(new Uri(api, $"users?userName={Uri.EscapeDataString(userName)}"), cancellationToken) ?? [];
+    public async Task<IReadOnlyList<UserRow>> RowsAsync(Uri api, string userName, CancellationToken cancellationToken)
+    {
+        var rows = await _http.GetFromJsonAsync<UserRow[]>(new Uri(api, $"users?userName={Uri.EscapeDataString(userName)}"), cancellationToken);
+        return rows ?? [];
+    }
 
-    public async Task<int> PointsAsync(Uri api, Guid userId, CancellationToken cancellationToken) =>
-        (await _http.GetFromJsonAsync<Balance>(new Uri(api, $"points/{userId}"), cancellationToken))!.Points;
+    public async Task<int> PointsAsync(Uri api, Guid userId, CancellationToken cancellationToken)
+    {
+        var balance = await _http.GetFromJsonAsync<Balance>(new Uri(api, $"points/{userId}"), cancellationToken);
+        return balance!.Points;
+    }
 
     /// <summary>Returns the total number of points that the points service has granted.</summary>
-    public async Task<long> TotalPointsAsync(Uri pointsService, CancellationToken cancellationToken) =>
-        (await _http.GetFromJsonAsync<Total>(new Uri(pointsService, "points"), cancellationToken))!.Points;
+    public async Task<long> TotalPointsAsync(Uri pointsService, CancellationToken cancellationToken)
+    {
+        var total = await _http.GetFromJsonAsync<Total>(new Uri(pointsService, "points"), cancellationToken);
+        return total!.Points;
+    }
 
     public void Dispose() => _http.Dispose();
 

@@ -28,7 +28,11 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
 
         usersDone(_users.Length);
         var result = await InspectAsync(site, client, responses, redis.CountLocks(_keySpace), cancellationToken);
-        return useLock ? result with { LostAnswers = await LostAnswers.RunAsync(site, client, options.Users, cancellationToken) } : result;
+        if (!useLock)
+            return result;
+
+        var lostResponses = await LostAnswers.RunAsync(site, client, options.Users, cancellationToken);
+        return result with { LostAnswers = lostResponses };
     }
 
     // A server's first request is by far its slowest, so warm up every server before the first burst. On a busy machine, the first requests
@@ -42,7 +46,7 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
                 try
                 {
                     await client.CheckHealthAsync(api, cancellationToken);
-                    await client.RowsAsync(api, "nobody", cancellationToken);
+                    await client.RowsAsync(api, "warm-up", cancellationToken);
                     await client.PointsAsync(api, Guid.Empty, cancellationToken);
                     break;
                 }
@@ -54,9 +58,16 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
         }
     }
 
-    private async Task SendBurstAsync(RegistrationSite site, RegistrationClient client, string user, ResponseCounts responses, CancellationToken cancellationToken) =>
-        await Task.WhenAll(Enumerable.Range(0, options.Requests).Select(async number =>
-            responses.Add(await client.RegisterAsync(site.Apis[number % site.Apis.Count], user, cancellationToken))));
+    private async Task SendBurstAsync(
+        RegistrationSite site, RegistrationClient client, string user, ResponseCounts responses, CancellationToken cancellationToken)
+    {
+        var requests = Enumerable.Range(0, options.Requests).Select(async number =>
+        {
+            var outcome = await client.RegisterAsync(site.Apis[number % site.Apis.Count], user, cancellationToken);
+            responses.Add(outcome);
+        });
+        await Task.WhenAll(requests);
+    }
 
     private async Task<RunResult> InspectAsync(
         RegistrationSite site, RegistrationClient client, ResponseCounts responses, int locksLeft, CancellationToken cancellationToken)
@@ -67,7 +78,14 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
         {
             var rows = await client.RowsAsync(site.Apis[0], user, cancellationToken);
             stored += rows.Count;
-            onceEach &= rows.Count == 1 && await client.PointsAsync(site.Apis[0], rows[0].Id, cancellationToken) == WelcomePoints;
+            if (rows is not [var row])
+            {
+                onceEach = false;
+                continue;
+            }
+
+            var userPoints = await client.PointsAsync(site.Apis[0], row.Id, cancellationToken);
+            onceEach &= userPoints == WelcomePoints;
         }
 
         var points = await client.TotalPointsAsync(site.PointsService, cancellationToken);

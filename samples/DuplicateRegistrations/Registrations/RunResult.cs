@@ -12,7 +12,10 @@ internal sealed record RunResult(int Users, ResponseCounts Responses, int UsersS
     /// <summary>Gets the result for the clients that disconnected and retried, or null for the run without the lock.</summary>
     public LostAnswers? LostAnswers { get; init; }
 
-    /// <summary>Gets whether each user was registered once, all duplicates were rejected, no lock remains, and every retry succeeded.</summary>
+    /// <summary>
+    /// Gets a value indicating whether each user was registered once, all duplicates were rejected, no lock remains, and every retry
+    /// succeeded.
+    /// </summary>
     public bool IsCorrect =>
         OnceEach
             && Responses.Created == Users

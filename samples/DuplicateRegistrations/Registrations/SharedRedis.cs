@@ -5,6 +5,8 @@ namespace DuplicateRegistrations.Registrations;
 /// <summary>Represents the Redis server that all processes share. The job's keys have a unique prefix and are deleted on disposal.</summary>
 internal sealed class SharedRedis : IAsyncDisposable
 {
+    private const int KeysPerCommand = 1_000;
+
     private readonly ConnectionMultiplexer _connection;
     private readonly string _run = $"duplicate-registrations:{Guid.NewGuid():N}";
 
@@ -21,7 +23,8 @@ internal sealed class SharedRedis : IAsyncDisposable
     {
         try
         {
-            return new SharedRedis(await ConnectionMultiplexer.ConnectAsync($"{endpoint},connectRetry=1"), endpoint);
+            var connection = await ConnectionMultiplexer.ConnectAsync($"{endpoint},connectRetry=1");
+            return new SharedRedis(connection, endpoint);
         }
         catch (RedisException failure)
         {
@@ -42,14 +45,14 @@ internal sealed class SharedRedis : IAsyncDisposable
     {
         using (_connection)
         {
-            foreach (var keys in Keys(_run).Chunk(1_000))
+            foreach (var keys in Keys(_run).Chunk(KeysPerCommand))
                 await _connection.GetDatabase().KeyDeleteAsync(keys);
         }
     }
 
-    // Keys uses SCAN, which doesn't block a shared server. The prefix contains no pattern characters, so it needs no escaping.
+    // IServer.Keys uses SCAN, which doesn't block a shared server. The prefix contains no pattern characters, so it needs no escaping.
     private IEnumerable<RedisKey> Keys(string keyPrefix) =>
-        _connection.GetServer(_connection.GetEndPoints()[0]).Keys(pattern: $"{keyPrefix}*", pageSize: 1_000);
+        _connection.GetServer(_connection.GetEndPoints()[0]).Keys(pattern: $"{keyPrefix}*", pageSize: KeysPerCommand);
 }
 
 /// <summary>The exception that is thrown when the job can't connect to Redis.</summary>

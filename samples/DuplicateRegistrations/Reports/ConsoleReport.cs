@@ -25,7 +25,7 @@ internal static class ConsoleReport
         table.AddEmptyRow();
         Row("rows stored", without.UsersStored, with.UsersStored);
         Row("points granted", without.PointsGranted, with.PointsGranted);
-        Row("locks left behind", null, with.LocksLeft);
+        Row("locks left behind", withoutLock: null, with.LocksLeft);
         console.WriteLine();
         console.Write(table);
 

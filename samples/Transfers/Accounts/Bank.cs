@@ -10,7 +10,7 @@ public sealed class Bank(IVersionedStore store)
     public Task OpenAsync(string account, int balance) => store.PutAsync(Key(account), new Account { Balance = balance }, Expected.Absent).AsTask();
 
     /// <summary>Moves money in one transaction. Both accounts must be in the same hash slot, or on a standalone server.</summary>
-    /// <returns>Whether the balance was sufficient.</returns>
+    /// <returns>true if the balance was sufficient; otherwise, false.</returns>
     public Task<bool> MoveAsync(string from, string to, int amount) => store.RunAsync(
         async tx =>
         {
@@ -30,13 +30,14 @@ public sealed class Bank(IVersionedStore store)
     /// Moves money in steps that each change one account, which works across hash slots. The debit is stored together with a record of the
     /// transfer. Any process that finds the record credits the payee and then removes the record, so the transfer survives a crash.
     /// </summary>
-    /// <returns>Whether the balance was sufficient.</returns>
+    /// <returns>true if the balance was sufficient; otherwise, false.</returns>
     public async Task<bool> SendAsync(string from, string to, int amount)
     {
         while (true)
         {
             await FinishAsync(from);
-            switch (await DebitAsync(from, to, amount))
+            var result = await DebitAsync(from, to, amount);
+            switch (result)
             {
                 case DebitResult.InsufficientFunds:
                     return false;
@@ -50,7 +51,8 @@ public sealed class Bank(IVersionedStore store)
     /// <summary>Completes the account's pending transfer, if any. Multiple processes can call this method concurrently.</summary>
     public async Task FinishAsync(string from)
     {
-        if ((await store.GetAsync<Account>(Key(from)))?.Value.Outgoing is not { } transfer)
+        var entry = await store.GetAsync<Account>(Key(from));
+        if (entry?.Value.Outgoing is not { } transfer)
             return;
 
         await store.RunAsync(
@@ -92,7 +94,8 @@ public sealed class Bank(IVersionedStore store)
             if (payer.Balance < amount)
                 return DebitResult.InsufficientFunds;
             payer.Balance -= amount;
-            payer.Outgoing = new Transfer(++payer.Sent, to, amount);
+            payer.Sent++;
+            payer.Outgoing = new Transfer(payer.Sent, to, amount);
             tx.Put(Key(from), payer);
             return DebitResult.Debited;
         },

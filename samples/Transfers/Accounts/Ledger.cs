@@ -8,7 +8,10 @@ public sealed class Ledger(IReadOnlyDictionary<string, Account> accounts)
 
     public long Sent => accounts.Values.Sum(account => account.Sent);
 
-    /// <summary>Gets whether no transfer is pending, and the highest transfer number received from each account equals the number that it sent.</summary>
+    /// <summary>
+    /// Gets a value indicating whether no transfer is pending, and the highest transfer number received from each account equals the number
+    /// of transfers that it sent.
+    /// </summary>
     public bool IsSettled => accounts.All(payer =>
         payer.Value.Outgoing is null
         && accounts.Values.Select(payee => payee.Received.GetValueOrDefault(payer.Key)).Max() == payer.Value.Sent);

@@ -11,6 +11,9 @@ internal sealed class TransferWork(IVersionedStore store, string name)
 
     public const int InitialBalance = 1000;
 
+    private const int MaxAmount = 49;
+    private const int RoundsPerAuditLine = 100;
+
     public async Task RunAsync(TimeSpan duration, TimeProvider time)
     {
         var bank = new Bank(store);
@@ -23,7 +26,7 @@ internal sealed class TransferWork(IVersionedStore store, string name)
             var payer = AccountNames[from];
             // Skip the payer's index, so that the two accounts differ.
             var payee = AccountNames[to < from ? to : to + 1];
-            var amount = Random.Shared.Next(1, 50);
+            var amount = Random.Shared.Next(1, MaxAmount + 1);
             try
             {
                 if (round % 2 == 0)
@@ -31,7 +34,7 @@ internal sealed class TransferWork(IVersionedStore store, string name)
                 else
                     await bank.SendAsync(payer, payee, amount);
 
-                if (round % 100 == 0)
+                if (round % RoundsPerAuditLine == 0)
                     await orders.AddLineAsync("audit", $"{name}: {round}");
             }
             catch (Exception exception) when (exception is StoreUnavailableException or StmConflictException)

@@ -13,7 +13,7 @@ internal sealed class WorkerPool(string redis, string prefix, TimeProvider time)
         for (var worker = 0; worker < processes; worker++)
             _workers.Add(WorkerProcess.Start(redis, prefix, duration));
 
-        while (duration - time.GetElapsedTime(startedAt) is var left && left > killEvery)
+        while (duration - time.GetElapsedTime(startedAt) > killEvery)
         {
             await Task.Delay(killEvery, time);
             var victimIndex = Random.Shared.Next(_workers.Count);
@@ -26,5 +26,9 @@ internal sealed class WorkerPool(string redis, string prefix, TimeProvider time)
         await Task.WhenAll(_workers.Select(worker => worker.WaitForExitAsync()));
     }
 
-    public void Dispose() => _workers.ForEach(worker => worker.Dispose());
+    public void Dispose()
+    {
+        foreach (var worker in _workers)
+            worker.Dispose();
+    }
 }

@@ -26,7 +26,8 @@ public sealed class PointsDelivery(IUserStore users, IPoints points, ILogger<Poi
     {
         try
         {
-            foreach (var grant in await users.UnsentAsync())
+            var unsent = await users.UnsentAsync();
+            foreach (var grant in unsent)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 await TryDeliverAsync(grant);

@@ -10,6 +10,9 @@ public sealed class PointsServiceClient(HttpClient http) : IPoints
         response.EnsureSuccessStatusCode();
     }
 
-    public async Task<int> BalanceAsync(Guid userId) =>
-        (await http.GetFromJsonAsync<PointsResponse>($"points/{userId}"))?.Points ?? 0;
+    public async Task<int> BalanceAsync(Guid userId)
+    {
+        var response = await http.GetFromJsonAsync<PointsResponse>($"points/{userId}");
+        return response?.Points ?? 0;
+    }
 }

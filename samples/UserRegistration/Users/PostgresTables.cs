@@ -6,7 +6,8 @@ namespace UserRegistration.Users;
 /// <summary>Creates missing tables at startup. Multiple instances can do so concurrently.</summary>
 public sealed class PostgresTables(NpgsqlDataSource database, SqlFence fence, SqlAnswerStore responseStore) : IHostedService
 {
-    // The name deliberately has no unique constraint. Only the lock and its fencing token prevent duplicates.
+    // The name deliberately has no unique constraint. Only the lock and its fencing token prevent duplicates. The advisory lock
+    // serializes instances that start concurrently, and its number is arbitrary.
     private const string Tables =
         """
         SELECT pg_advisory_xact_lock(4711);

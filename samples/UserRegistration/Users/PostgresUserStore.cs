@@ -34,7 +34,8 @@ public sealed class PostgresUserStore(
         if (_usesFence)
         {
             await fence.GuardAsync(transaction, lease);
-            if ((await FindAsync(connection, name)).Count > 0)
+            var existing = await FindAsync(connection, name);
+            if (existing.Count > 0)
                 return false;
         }
 

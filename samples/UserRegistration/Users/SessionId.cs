@@ -5,5 +5,7 @@ namespace UserRegistration.Users;
 /// <summary>Generates unpredictable session IDs of 128 random bits.</summary>
 public static class SessionId
 {
-    public static string New() => RandomNumberGenerator.GetHexString(32, lowercase: true);
+    private const int HexDigits = 32;
+
+    public static string New() => RandomNumberGenerator.GetHexString(HexDigits, lowercase: true);
 }

@@ -19,14 +19,20 @@ public static class HistoryExtensions
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="InvalidOperationException">History is not enabled for the store.</exception>
     public static async ValueTask<Entry<T>?> GetAsOfAsync<T>(
-        this IVersionedStore store, string key, long revision, CancellationToken cancellationToken = default) =>
-        (await store.GetAllAsOfAsync<T>([key], revision, cancellationToken).ConfigureAwait(false))[0];
+        this IVersionedStore store, string key, long revision, CancellationToken cancellationToken = default)
+    {
+        var entries = await store.GetAllAsOfAsync<T>([key], revision, cancellationToken).ConfigureAwait(false);
+        return entries[0];
+    }
 
     /// <summary>Gets an entry as it was at the specified time on the server's clock, or null if it didn't exist.</summary>
     /// <inheritdoc cref="GetAsOfAsync{T}(IVersionedStore, string, long, CancellationToken)"/>
     public static async ValueTask<Entry<T>?> GetAsOfAsync<T>(
-        this IVersionedStore store, string key, DateTimeOffset time, CancellationToken cancellationToken = default) =>
-        (await store.GetAllAsOfAsync<T>([key], time, cancellationToken).ConfigureAwait(false))[0];
+        this IVersionedStore store, string key, DateTimeOffset time, CancellationToken cancellationToken = default)
+    {
+        var entries = await store.GetAllAsOfAsync<T>([key], time, cancellationToken).ConfigureAwait(false);
+        return entries[0];
+    }
 
     /// <summary>Gets multiple entries as they were at a revision, in the order of the keys. Entries that did not exist are null.</summary>
     /// <exception cref="HistoryCompactedException">The history no longer contains the requested revision.</exception>

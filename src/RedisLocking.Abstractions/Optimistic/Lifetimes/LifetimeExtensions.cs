@@ -29,7 +29,8 @@ public static class LifetimeExtensions
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(lifetime);
-        var put = Operation.Put(key, JsonValues.Write(EntryKey.Validate(key), value, store.SerializerOptions), expectedVersion: null, lifetime);
+        var json = JsonValues.Write(EntryKey.Validate(key), value, store.SerializerOptions);
+        var put = Operation.Put(key, json, expectedVersion: null, lifetime);
         var reply = await VersionedStoreExtensions.ChangeAsync(store, put, expected, cancellationToken).ConfigureAwait(false);
         return JsonValues.ToEntry(reply.Entry!, value, store.SerializerOptions);
     }

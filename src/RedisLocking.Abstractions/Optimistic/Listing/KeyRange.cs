@@ -15,7 +15,7 @@ public sealed class KeyRange
     }
 
     /// <summary>Gets the range that contains all entries of the store.</summary>
-    public static KeyRange All { get; } = new("", null);
+    public static KeyRange All { get; } = new(keyPrefix: "", groupName: null);
 
     /// <summary>Gets the key prefix, or the key if the range is a single entry. The value is null for a group.</summary>
     public string? KeyPrefix { get; }
@@ -28,18 +28,18 @@ public sealed class KeyRange
 
     /// <summary>Returns a range that contains only the entry with the specified key.</summary>
     /// <exception cref="ArgumentException">The key is empty or too long, or contains an unpaired surrogate.</exception>
-    public static KeyRange Key(string key) => new(EntryKey.Validate(key), null, isSingle: true);
+    public static KeyRange Key(string key) => new(EntryKey.Validate(key), groupName: null, isSingle: true);
 
     /// <summary>Returns a range that contains the entries whose keys start with the specified prefix.</summary>
     /// <exception cref="ArgumentException">
     /// The prefix is empty or isn't a valid start of a key. To select all entries, use <see cref="All"/>.
     /// </exception>
-    public static KeyRange Prefix(string prefix) => new(EntryKey.Validate(prefix, "prefix", nameof(prefix)), null);
+    public static KeyRange Prefix(string prefix) => new(EntryKey.Validate(prefix, "prefix", nameof(prefix)), groupName: null);
 
     /// <summary>Returns a range that contains the members of a <see cref="VersionGroup"/>.</summary>
     /// <exception cref="ArgumentException">The name isn't a valid group name.</exception>
     [SuppressMessage("Naming", "CA1716", Justification = "Group is the usual word.")]
-    public static KeyRange Group(string name) => new(null, VersionGroup.ValidateName(name));
+    public static KeyRange Group(string name) => new(keyPrefix: null, VersionGroup.ValidateName(name));
 
     /// <summary>Determines whether an entry with this key belongs to the range.</summary>
     public bool Contains(string key)
@@ -53,9 +53,9 @@ public sealed class KeyRange
     /// <inheritdoc/>
     public override string ToString() => KeyPrefix switch
     {
-        null => $"the group '{Printable.Text(GroupName!, 64)}'",
+        null => $"the group '{Printable.Text(GroupName!, EntryKey.MaxQuotedLength)}'",
         "" => "all entries",
-        _ when IsSingle => $"the entry '{Printable.Text(KeyPrefix, 64)}'",
-        _ => $"the keys that begin with '{Printable.Text(KeyPrefix, 64)}'",
+        _ when IsSingle => $"the entry '{Printable.Text(KeyPrefix, EntryKey.MaxQuotedLength)}'",
+        _ => $"the keys that begin with '{Printable.Text(KeyPrefix, EntryKey.MaxQuotedLength)}'",
     };
 }

@@ -56,6 +56,7 @@ public static class ListingExtensions
     public static async ValueTask<long> CountAsync(this IVersionedStore store, KeyRange range, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
-        return (await store.ReadRangeAsync(new RangeRequest(range, after: null, limit: 0), cancellationToken).ConfigureAwait(false)).Count;
+        var reply = await store.ReadRangeAsync(new RangeRequest(range, after: null, limit: 0), cancellationToken).ConfigureAwait(false);
+        return reply.Count;
     }
 }

@@ -101,14 +101,24 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
                 if (remaining > 0)
                     break;
                 if (_fetch is null)
-                    _fetch = ownFetch = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                {
+                    ownFetch = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                    _fetch = ownFetch;
+                }
+
                 fetch = _fetch.Task;
                 epoch = _epoch;
             }
 
-            if (ownFetch is not null && await FetchAsync(ownFetch, count, epoch).ConfigureAwait(false) is { } first)
-                return first;
-            if (!await fetch.WaitAsync(cancellationToken).ConfigureAwait(false))
+            if (ownFetch is not null)
+            {
+                var fetched = await FetchAsync(ownFetch, count, epoch).ConfigureAwait(false);
+                if (fetched is { } numbers)
+                    return numbers;
+            }
+
+            var hasNewBlock = await fetch.WaitAsync(cancellationToken).ConfigureAwait(false);
+            if (!hasNewBlock)
                 break;
         }
 
@@ -142,21 +152,22 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
         catch (Exception exception) when (exception is SequenceExhaustedException or ArgumentOutOfRangeException)
         {
             // A nearly exhausted range or a small cycling range can have less than a block left, but still enough for this request.
-            EndFetch(fetch).SetResult(false);
+            ClearFetch();
+            fetch.SetResult(false);
         }
         catch (Exception failure)
         {
-            EndFetch(fetch).SetException(failure);
+            ClearFetch();
+            fetch.SetException(failure);
         }
 
         return null;
     }
 
-    private TaskCompletionSource<bool> EndFetch(TaskCompletionSource<bool> fetch)
+    private void ClearFetch()
     {
         lock (_gate)
             _fetch = null;
-        return fetch;
     }
 
     private SequenceRange Take(int count)

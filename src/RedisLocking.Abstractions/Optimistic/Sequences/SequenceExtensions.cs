@@ -5,6 +5,9 @@ namespace RedisLocking.Optimistic;
 /// <summary>Provides extension methods for <see cref="ISequence"/>.</summary>
 public static class SequenceExtensions
 {
+    private const int MinBlockSize = 2;
+    private const int MaxBlockSize = 1_000_000;
+
     /// <summary>
     /// Returns a sequence that allocates numbers in blocks and issues them in this process, so that most calls need no round trip. No
     /// number is issued twice. However, numbers in different processes aren't issued in request order, and up to one block is skipped
@@ -16,8 +19,8 @@ public static class SequenceExtensions
     public static ISequence InBlocksOf(this ISequence sequence, int size)
     {
         ArgumentNullException.ThrowIfNull(sequence);
-        ArgumentOutOfRangeException.ThrowIfLessThan(size, 2);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(size, 1_000_000);
+        ArgumentOutOfRangeException.ThrowIfLessThan(size, MinBlockSize);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(size, MaxBlockSize);
         SequenceSteps.ThrowIfMoreThanRange(sequence.Options, sequence.Name, size);
         return new BlockSequence(sequence, size);
     }

@@ -35,8 +35,12 @@ internal sealed class StmCache(TimeProvider time)
     public static StmCache GetOrCreate(IVersionedStore store) => Caches.GetValue(store, static store => new StmCache(store.TimeProvider));
 
     /// <summary>Gets an entry if it was seen recently.</summary>
-    public bool TryGet(StmKey key, [NotNullWhen(true)] out CachedEntry? cached) =>
-        (_young.TryGetValue(key, out cached) || _old.TryGetValue(key, out cached)) && time.GetElapsedTime(cached.Timestamp) < MaxAge;
+    public bool TryGet(StmKey key, [NotNullWhen(true)] out CachedEntry? cached)
+    {
+        if (!_young.TryGetValue(key, out cached) && !_old.TryGetValue(key, out cached))
+            return false;
+        return time.GetElapsedTime(cached.Timestamp) < MaxAge;
+    }
 
     /// <summary>Stores the state that was seen at a revision.</summary>
     public void Set(StmKey key, StmState state, long revision)
@@ -48,7 +52,8 @@ internal sealed class StmCache(TimeProvider time)
         }
 
         _young[key] = new CachedEntry(state, revision, time.GetTimestamp());
-        if (Interlocked.Increment(ref _count) % GenerationSize == 0)
+        var count = Interlocked.Increment(ref _count);
+        if (count % GenerationSize == 0)
         {
             _old = _young;
             _young = new();

@@ -50,7 +50,14 @@ internal sealed class StmCommits
         private TaskCompletionSource? _completion;
 
         // The task is created for the first waiter, while the gate is held.
-        public Task Completion => (_completion ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        public Task Completion
+        {
+            get
+            {
+                _completion ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                return _completion.Task;
+            }
+        }
 
         public void Dispose()
         {

@@ -20,6 +20,8 @@ internal readonly record struct StmKey(OperationKind Kind, string Name, Sequence
         _ => Operation.Next(Name, count: 0, Range),
     };
 
+    private SequenceOptions RangeOrUnbounded => Range ?? SequenceOptions.Unbounded;
+
     /// <summary>
     /// Returns a comparison that checks whether the item still has the version in the state. For a sequence, it checks the next number, and
     /// the store throws <see cref="SequenceRangeException"/> if the range has changed.
@@ -48,7 +50,7 @@ internal readonly record struct StmKey(OperationKind Kind, string Name, Sequence
     {
         OperationKind.Get => StmState.From(reply.Entry),
         OperationKind.GetGroup => new StmState(reply.GroupVersion, reply.GroupVersion),
-        _ => new StmState(reply.NextNumber, 0) { Range = reply.Range ?? Range ?? SequenceOptions.Unbounded, RequestedRange = Range },
+        _ => new StmState(reply.NextNumber, ModifyRevision: 0) { Range = reply.Range ?? RangeOrUnbounded, RequestedRange = Range },
     };
 
     /// <summary>Compares the kind and the name. The range is ignored, because it doesn't identify a sequence.</summary>
@@ -62,7 +64,7 @@ internal readonly record struct StmKey(OperationKind Kind, string Name, Sequence
 /// <param name="ModifyRevision">The revision of the last change, or 0 if the item doesn't exist or is a sequence.</param>
 internal sealed record StmState(long Version, long ModifyRevision)
 {
-    private static readonly StmState Absent = new(0, 0);
+    private static readonly StmState Absent = new(Version: 0, ModifyRevision: 0);
 
     /// <summary>Gets the entry, or null if the item isn't an entry or doesn't exist.</summary>
     public StoredEntry? Entry { get; private init; }

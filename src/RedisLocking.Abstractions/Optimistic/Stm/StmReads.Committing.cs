@@ -14,7 +14,8 @@ internal sealed partial class StmReads
         // All reads were consistent at one revision. A transaction that writes nothing can be regarded as having run at
         // that revision.
         var isReadOnly = writes.Count == 0 && leases.Count == 0;
-        var mustValidateReads = IsUnconfirmed || (_isolation == StmIsolation.RepeatableReads && _spansRevisions && _seen.Count > 1);
+        var mightBeInconsistent = _isolation == StmIsolation.RepeatableReads && _spansRevisions && _seen.Count > 1;
+        var mustValidateReads = IsUnconfirmed || mightBeInconsistent;
         if (isReadOnly && !mustValidateReads)
             return true;
 
@@ -40,7 +41,9 @@ internal sealed partial class StmReads
             // two transactions of this process.
             _changed.UnionWith(read.Where(HasNewerVersionInCache));
             HasLocalConflict = _changed.Count > 0;
-            return !HasLocalConflict && await WriteAsync(read, writes, leases, cancellationToken).ConfigureAwait(false);
+            if (HasLocalConflict)
+                return false;
+            return await WriteAsync(read, writes, leases, cancellationToken).ConfigureAwait(false);
         }
     }
 

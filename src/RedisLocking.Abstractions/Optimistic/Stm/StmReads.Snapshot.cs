@@ -27,9 +27,14 @@ internal sealed partial class StmReads
 
         // A sequence has no revision, so there is no way to determine whether it has changed since the snapshot.
         var canSkipValidation = _known.Count > MaxEagerlyValidatedKeys && !IsUnconfirmed && unknown[0].Kind != OperationKind.Next;
-        var isAdded = canSkipValidation && await TryAddToSnapshotAsync(unknown, cancellationToken).ConfigureAwait(false);
-        if (!isAdded)
-            await AdvanceSnapshotAsync(unknown, cancellationToken).ConfigureAwait(false);
+        if (canSkipValidation)
+        {
+            var isAdded = await TryAddToSnapshotAsync(unknown, cancellationToken).ConfigureAwait(false);
+            if (isAdded)
+                return;
+        }
+
+        await AdvanceSnapshotAsync(unknown, cancellationToken).ConfigureAwait(false);
     }
 
     // Keys that only previous attempts have read must not count toward the size limit of a request.

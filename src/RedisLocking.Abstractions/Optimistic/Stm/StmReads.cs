@@ -126,7 +126,10 @@ internal sealed partial class StmReads
         foreach (var (key, result) in keys.Zip(reply.Replies))
         {
             var state = key.GetState(result);
-            if (_seen.Contains(key) && _known.TryGetValue(key, out var previous) && (previous.Version, previous.Range) != (state.Version, state.Range))
+            var hasChanged = _seen.Contains(key)
+                && _known.TryGetValue(key, out var previous)
+                && (previous.Version != state.Version || previous.Range != state.Range);
+            if (hasChanged)
                 _changed.Add(key);
             AddKnown(key, state);
         }

@@ -3,6 +3,9 @@ namespace RedisLocking.Optimistic;
 /// <summary>Runs a body until one attempt commits.</summary>
 internal sealed class StmRun(IVersionedStore store, StmOptions options)
 {
+    // Limits the exponent of the backoff. At this value, the delay already exceeds every allowed MaxPause.
+    private const int MaxDoublings = 30;
+
     private static readonly TimeSpan InitialDelay = TimeSpan.FromMilliseconds(1);
 
     private static readonly Dictionary<StmKey, StmWrite> NoWrites = [];
@@ -13,7 +16,8 @@ internal sealed class StmRun(IVersionedStore store, StmOptions options)
     {
         var cache = StmCache.GetOrCreate(store);
         StmSnapshot? snapshot = null;
-        for (var attempt = 1; ;)
+        var attempt = 1;
+        while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
             var reads = new StmReads(store, cache, options.Isolation, snapshot);
@@ -37,7 +41,8 @@ internal sealed class StmRun(IVersionedStore store, StmOptions options)
                 throw new StmConflictException(attempt, hottest.Key.Name, hottest.Value);
             }
 
-            await DelayBeforeRetryAsync(attempt++, cancellationToken).ConfigureAwait(false);
+            await DelayBeforeRetryAsync(attempt, cancellationToken).ConfigureAwait(false);
+            attempt++;
         }
     }
 
@@ -57,7 +62,8 @@ internal sealed class StmRun(IVersionedStore store, StmOptions options)
         catch (Exception failure) when (reads.IsUnconfirmed && failure is not StoreUnavailableException and not OperationCanceledException)
         {
             // An outdated cached entry might have caused the exception, so rethrow it only if the entries are current.
-            if (await reads.CommitAsync(NoWrites, [], cancellationToken).ConfigureAwait(false))
+            var areEntriesCurrent = await reads.CommitAsync(NoWrites, leases: [], cancellationToken).ConfigureAwait(false);
+            if (areEntriesCurrent)
                 throw;
             return default;
         }
@@ -79,7 +85,9 @@ internal sealed class StmRun(IVersionedStore store, StmOptions options)
         // a random delay separates the competing transactions.
         if (attempt == 1)
             return;
-        var maxDelayMilliseconds = Math.Min(options.MaxPause.TotalMilliseconds, InitialDelay.TotalMilliseconds * Math.Pow(2, Math.Min(attempt - 2, 30)));
+        var doublings = Math.Min(attempt - 2, MaxDoublings);
+        var backoffMilliseconds = InitialDelay.TotalMilliseconds * Math.Pow(2, doublings);
+        var maxDelayMilliseconds = Math.Min(options.MaxPause.TotalMilliseconds, backoffMilliseconds);
         var delay = TimeSpan.FromMilliseconds(Random.Shared.NextDouble() * maxDelayMilliseconds);
         await Task.Delay(delay, store.TimeProvider, cancellationToken).ConfigureAwait(false);
     }

@@ -34,7 +34,11 @@ public sealed class StmTransaction
     /// <exception cref="OperationCanceledException">
     /// An entry that this attempt has read has changed. The body runs again, even if it catches this exception.
     /// </exception>
-    public async ValueTask<T?> GetAsync<T>(string key) => await GetEntryAsync<T>(key).ConfigureAwait(false) is { } entry ? entry.Value : default;
+    public async ValueTask<T?> GetAsync<T>(string key)
+    {
+        var entry = await GetEntryAsync<T>(key).ConfigureAwait(false);
+        return entry is null ? default : entry.Value;
+    }
 
     /// <summary>
     /// Gets an entry with its version, or null if there is none. An entry that this attempt has put has the version 0, because it is not
@@ -161,9 +165,9 @@ public sealed class StmTransaction
         // that the first put expected still applies.
         if (expected == 0 && _writes.TryGetValue(StmKey.Entry(key), out var previousWrite))
             expected = previousWrite.Operation.ExpectedVersion;
-        Write(key, new StmWrite(
-            Operation.Put(key, JsonValues.Write(EntryKey.Validate(key), value, _options), expected, lifetime),
-            entry => JsonValues.SetVersion(entry, value, _options)));
+        var json = JsonValues.Write(EntryKey.Validate(key), value, _options);
+        var put = Operation.Put(key, json, expected, lifetime);
+        Write(key, new StmWrite(put, OnWritten: entry => JsonValues.SetVersion(entry, value, _options)));
     }
 
     /// <summary>Reads entries in the order of the keys. For a key that this attempt has written, the pending write is returned.</summary>
@@ -180,7 +184,7 @@ public sealed class StmTransaction
     private StoredEntry? FindEntry(StmKey key, StmWrite? pending) => pending switch
     {
         null => _reads.GetState(key).Entry,
-        { Operation: { Kind: OperationKind.Put } put } => new StoredEntry(key.Name, put.Value, 0, 0, 0),
+        { Operation: { Kind: OperationKind.Put } put } => new StoredEntry(key.Name, put.Value, Version: 0, CreateRevision: 0, ModifyRevision: 0),
         _ => null,
     };
 

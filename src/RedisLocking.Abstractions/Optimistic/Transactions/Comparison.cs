@@ -118,7 +118,7 @@ public sealed class Comparison
     internal static Comparison FromLease(ILockLease lease) => new(ComparisonTarget.Lease, lease.Name.Value, ComparisonOperator.Equal, lease.LeaseId, lease);
 
     /// <inheritdoc/>
-    public override string ToString() => $"{Target} of '{Printable.Text(Key)}' {Operator} {Printable.Text(Operand, 64)}";
+    public override string ToString() => $"{Target} of '{Printable.Text(Key)}' {Operator} {Printable.Text(Operand, EntryKey.MaxQuotedLength)}";
 
     private void ThrowIfInvalid()
     {
@@ -159,7 +159,8 @@ public sealed class Comparison
                 if (!JsonValues.IsJson(Operand))
                 {
                     throw new ArgumentException(
-                        $"The value of '{Printable.Text(Key)}' is compared as JSON, but the operand is not valid JSON: '{Printable.Text(Operand, 64)}'.",
+                        $"The value of '{Printable.Text(Key)}' is compared as JSON, but the operand is not valid JSON: "
+                        + $"'{Printable.Text(Operand, EntryKey.MaxQuotedLength)}'.",
                         "operand");
                 }
 

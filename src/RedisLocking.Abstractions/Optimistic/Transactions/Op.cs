@@ -103,6 +103,7 @@ public sealed class Op<TResult> : IOp
 
     void IOp.Read(OperationReply reply, JsonSerializerOptions options, Dictionary<IOp, object?> results)
     {
-        results.Add(this, _nested is null ? _readResult!(reply, options) : _nested.Read(reply.Transaction!, options, results));
+        object? result = _nested is null ? _readResult!(reply, options) : _nested.Read(reply.Transaction!, options, results);
+        results.Add(this, result);
     }
 }

@@ -39,8 +39,8 @@ public sealed class TransactionRequest
         ComparisonCount = comparisons.Count + thenSize.Comparisons + elseSize.Comparisons;
         Depth = 1 + Math.Max(thenSize.Depth, elseSize.Depth);
         Writes = thenSize.Writes || elseSize.Writes;
-        var firstKey = comparisons.Count > 0 ? comparisons[0].Key : FindFirstKey(then) ?? FindFirstKey(otherwise);
-        FirstKey = firstKey ?? throw new ArgumentException("A transaction needs at least one comparison or operation.", nameof(then));
+        FirstKey = FindFirstKey(comparisons, then, otherwise)
+            ?? throw new ArgumentException("A transaction needs at least one comparison or operation.", nameof(then));
         ThrowIfAbove(OperationCount, StoreLimits.MaxOperations, "operations");
         ThrowIfAbove(ComparisonCount, StoreLimits.MaxOperations, "comparisons");
         ThrowIfAbove(Depth, StoreLimits.MaxDepth, "levels");
@@ -91,8 +91,16 @@ public sealed class TransactionRequest
         return (count, comparisons, depth, writes);
     }
 
-    private static string? FindFirstKey(IReadOnlyList<Operation> operations) =>
-        operations.Count > 0 ? operations[0].Transaction?.FirstKey ?? operations[0].Key : null;
+    private static string? FindFirstKey(IReadOnlyList<Comparison> comparisons, IReadOnlyList<Operation> then, IReadOnlyList<Operation> otherwise)
+    {
+        if (comparisons.Count > 0)
+            return comparisons[0].Key;
+
+        var operations = then.Count > 0 ? then : otherwise;
+        if (operations.Count == 0)
+            return null;
+        return operations[0].Transaction?.FirstKey ?? operations[0].Key;
+    }
 
     private static void ThrowIfAbove(int count, int max, string unit)
     {

@@ -6,6 +6,8 @@ namespace RedisLocking.Optimistic;
 /// <summary>The exception that is thrown when an entry isn't in the expected state because another caller changed it. Nothing was written.</summary>
 public sealed class VersionConflictException : Exception
 {
+    private const int MaxDescribedConflicts = 5;
+
     /// <summary>Initializes a new instance of the <see cref="VersionConflictException"/> class.</summary>
     /// <param name="conflicts">See <see cref="Conflicts"/>. At least one is required.</param>
     public VersionConflictException(IReadOnlyList<VersionConflict> conflicts)
@@ -25,8 +27,9 @@ public sealed class VersionConflictException : Exception
         ArgumentNullException.ThrowIfNull(conflicts);
         if (conflicts.Count == 0)
             throw new ArgumentException("At least one conflict is required.", nameof(conflicts));
-        var omitted = conflicts.Count > 5 ? string.Create(CultureInfo.InvariantCulture, $" And {conflicts.Count - 5} more.") : "";
-        return string.Join(' ', conflicts.Take(5).Select(Describe)) + omitted + " Nothing was written.";
+        var omittedCount = conflicts.Count - MaxDescribedConflicts;
+        var omitted = omittedCount > 0 ? string.Create(CultureInfo.InvariantCulture, $" And {omittedCount} more.") : "";
+        return string.Join(' ', conflicts.Take(MaxDescribedConflicts).Select(Describe)) + omitted + " Nothing was written.";
     }
 
     private static string Describe(VersionConflict conflict)

@@ -53,7 +53,9 @@ internal sealed class VersionPropertyResolver
         var name = GetDisplayName(runtimeType, declared);
         var setMethod = declared.AttributeProvider is PropertyInfo property ? FindSetMethod(runtimeType, property) : null;
         var isMutable = setMethod is not null && !IsInitOnly(setMethod);
-        var setter = isMutable && declared.Set is not null ? declared.Set : CreateSetter(setMethod) ?? declared.Set;
+        var setter = declared.Set;
+        if (!isMutable || setter is null)
+            setter = CreateSetter(setMethod) ?? setter;
 
         // The contract of a base type doesn't show whether a derived type has a constructor parameter for the version.
         var canUseConstructor = declared.AssociatedParameter is not null || runtimeType != _contract.Type;
@@ -97,8 +99,15 @@ internal sealed class VersionPropertyResolver
         [.. properties.Where(HasVersionAttribute).DistinctBy(property => property.Name, StringComparer.Ordinal)];
 
     // An interface, a base class or an override can declare only the getter of a property that has a setter elsewhere in the hierarchy.
-    private static MethodInfo? FindSetMethod(Type runtimeType, PropertyInfo property) => property.SetMethod ?? GetProperties(runtimeType)
-        .FirstOrDefault(candidate => candidate.Name == property.Name && candidate.PropertyType == typeof(long) && candidate.CanWrite)?.SetMethod;
+    private static MethodInfo? FindSetMethod(Type runtimeType, PropertyInfo property)
+    {
+        if (property.SetMethod is { } setMethod)
+            return setMethod;
+
+        var writable = GetProperties(runtimeType)
+            .Find(candidate => candidate.Name == property.Name && candidate.PropertyType == typeof(long) && candidate.CanWrite);
+        return writable?.SetMethod;
+    }
 
     private static Action<object, object?>? CreateSetter(MethodInfo? setMethod) =>
         setMethod is null ? null : (value, version) => setMethod.Invoke(value, BindingFlags.DoNotWrapExceptions, binder: null, [version], culture: null);

@@ -10,9 +10,8 @@ public static class VersionedStoreExtensions
     public static async ValueTask<Entry<T>?> GetAsync<T>(this IVersionedStore store, string key, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
-        return await GetStoredAsync(store, key, cancellationToken).ConfigureAwait(false) is { } entry
-            ? JsonValues.Read<T>(entry, store.SerializerOptions)
-            : null;
+        var entry = await GetStoredAsync(store, key, cancellationToken).ConfigureAwait(false);
+        return entry is null ? null : JsonValues.Read<T>(entry, store.SerializerOptions);
     }
 
     /// <summary>
@@ -34,8 +33,11 @@ public static class VersionedStoreExtensions
 
     /// <summary>Gets the value of an entry. Returns the type's default if there is none.</summary>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
-    public static async ValueTask<T?> GetValueAsync<T>(this IVersionedStore store, string key, CancellationToken cancellationToken = default) =>
-        await store.GetAsync<T>(key, cancellationToken).ConfigureAwait(false) is { } entry ? entry.Value : default;
+    public static async ValueTask<T?> GetValueAsync<T>(this IVersionedStore store, string key, CancellationToken cancellationToken = default)
+    {
+        var entry = await store.GetAsync<T>(key, cancellationToken).ConfigureAwait(false);
+        return entry is null ? default : entry.Value;
+    }
 
     /// <summary>Atomically gets multiple entries, in the order of the keys. Entries that do not exist are null.</summary>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
@@ -81,23 +83,24 @@ public static class VersionedStoreExtensions
     }
 
     /// <summary>Deletes an entry, regardless of its version.</summary>
-    /// <returns>Whether the entry existed.</returns>
+    /// <returns><see langword="true"/> if the entry existed; otherwise, <see langword="false"/>.</returns>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     public static ValueTask<bool> DeleteAsync(this IVersionedStore store, string key, CancellationToken cancellationToken = default) =>
         store.DeleteAsync(key, Expected.Any, cancellationToken);
 
     /// <summary>Deletes an entry if it has the expected state: a version, or <see cref="Expected.Present"/>.</summary>
-    /// <returns>Whether the entry existed.</returns>
+    /// <returns><see langword="true"/> if the entry existed; otherwise, <see langword="false"/>.</returns>
     /// <exception cref="VersionConflictException">The entry is not in the expected state. The exception contains the current entry.</exception>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     public static async ValueTask<bool> DeleteAsync(this IVersionedStore store, string key, Expected expected, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
-        return (await ChangeAsync(store, Operation.Delete(key), expected, cancellationToken).ConfigureAwait(false)).DeletedVersion != 0;
+        var reply = await ChangeAsync(store, Operation.Delete(key), expected, cancellationToken).ConfigureAwait(false);
+        return reply.DeletedVersion != 0;
     }
 
     /// <summary>Makes up to 1,000 changes, each with the state that its entry must have. Either all changes are made, or none.</summary>
-    /// <returns>The new versions of the entries, in the order of the changes. 0 for a deleted entry.</returns>
+    /// <returns>The new versions of the entries in the order of the changes, with 0 for each deleted entry.</returns>
     /// <exception cref="VersionConflictException">At least one entry is not in the expected state. The exception lists all such entries.</exception>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="ArgumentException">A key occurs twice, a value is too large, or there are more than 1,000 changes.</exception>
@@ -129,13 +132,18 @@ public static class VersionedStoreExtensions
             return [.. reply.Replies.Select(result => result.Entry?.Version ?? 0)];
         }
 
-        throw new VersionConflictException(
-            [.. changes.Select((change, index) => new VersionConflict(change.Key, prepared[index].Expected, reply.Replies[index].Entry))
-                .Where(conflict => !conflict.Expected.IsMetBy(conflict.Current))]);
+        var conflicts = changes
+            .Select((change, index) => new VersionConflict(change.Key, prepared[index].Expected, reply.Replies[index].Entry))
+            .Where(conflict => !conflict.Expected.IsMetBy(conflict.Current));
+        throw new VersionConflictException([.. conflicts]);
     }
 
-    private static async ValueTask<StoredEntry?> GetStoredAsync(IVersionedStore store, string key, CancellationToken cancellationToken) =>
-        (await store.ExecuteAsync(new TransactionRequest([], [Operation.Get(key)], []), cancellationToken).ConfigureAwait(false)).Replies[0].Entry;
+    private static async ValueTask<StoredEntry?> GetStoredAsync(IVersionedStore store, string key, CancellationToken cancellationToken)
+    {
+        var request = new TransactionRequest([], [Operation.Get(key)], []);
+        var reply = await store.ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
+        return reply.Replies[0].Entry;
+    }
 
     internal static async ValueTask<OperationReply> ChangeAsync(IVersionedStore store, Operation change, Expected expected, CancellationToken cancellationToken)
     {
@@ -143,6 +151,8 @@ public static class VersionedStoreExtensions
             ? new TransactionRequest([comparison], [change], [Operation.Get(change.Key)])
             : new TransactionRequest([], [change], []);
         var reply = await store.ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
-        return reply.Succeeded ? reply.Replies[0] : throw new VersionConflictException([new VersionConflict(change.Key, expected, reply.Replies[0].Entry)]);
+        if (!reply.Succeeded)
+            throw new VersionConflictException([new VersionConflict(change.Key, expected, reply.Replies[0].Entry)]);
+        return reply.Replies[0];
     }
 }
