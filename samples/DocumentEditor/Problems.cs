@@ -10,7 +10,8 @@ public static class Problems
 
     /// <summary>Creates the response for both an expired lease and a rejected fencing token, which have the same effect for the editor.</summary>
     public static ProblemHttpResult EditHasEnded() => Problem(StatusCodes.Status410Gone,
-        "Your edit has ended", "Your edit has ended: it was taken over or timed out. Nothing more of it is saved. What you typed is still in this page.");
+        "You are no longer editing",
+        "You are no longer editing this document: the edit timed out or was taken over. Further changes aren't saved. What you typed is still on this page.");
 
     public static ProblemHttpResult NotYourEdit() => Problem(StatusCodes.Status400BadRequest,
         "Not your edit", "The handle does not belong to your edit of this document.");

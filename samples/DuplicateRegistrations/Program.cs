@@ -41,7 +41,6 @@ try
         ConsoleReport.Write(AnsiConsole.Console, result);
     }
 
-
     return result.WithLock.IsCorrect ? Success : Failure;
 }
 catch (OperationCanceledException) when (signals.Token.IsCancellationRequested)

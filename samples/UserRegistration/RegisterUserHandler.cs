@@ -17,7 +17,8 @@ public sealed class RegisterUserHandler(IUserStore users, PointsDelivery points,
         var name = UserName.Parse(request.UserName);
 
         // This check must run under the lock. Otherwise, two requests could both pass it before either stores the user.
-        if ((await users.FindAsync(name)).Count > 0)
+        var existing = await users.FindAsync(name);
+        if (existing.Count > 0)
             return null;
 
         // The cancellation token isn't used, so a client that disconnects doesn't interrupt the registration.
@@ -25,7 +26,8 @@ public sealed class RegisterUserHandler(IUserStore users, PointsDelivery points,
         var user = new User(Guid.CreateVersion7(now), name.Typed, now);
         var grant = new PointsGrant(user.Id, WelcomePoints);
         var registered = new RegistrationResponse(user.Id, SessionId.New(), user.UserName, WelcomePoints);
-        if (!await users.AddAsync(name, user, grant, registered, held.Lease!))
+        var added = await users.AddAsync(name, user, grant, registered, held.Lease!);
+        if (!added)
             return null;
 
         await points.TryDeliverAsync(grant);

@@ -13,9 +13,8 @@ public static class RegistrationEndpoints
             if (!UserName.TryParse(request.UserName, out var name))
                 return Problems.InvalidUserName();
 
-            return await sender.Send(new RegisterUser(name.Typed), cancellationToken) is { } registered
-                ? Created(registered)
-                : Problems.UserAlreadyRegistered();
+            var registered = await sender.Send(new RegisterUser(name.Typed), cancellationToken);
+            return registered is not null ? Created(registered) : Problems.UserAlreadyRegistered();
         }).RequireIdempotency(new IdempotentAttribute { WaitMilliseconds = 0 }); // Reject concurrent duplicates immediately.
     }
 

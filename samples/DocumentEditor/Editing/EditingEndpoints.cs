@@ -9,6 +9,8 @@ namespace DocumentEditor.Editing;
 /// <summary>Maps the editing endpoints. An edit is a detached lease on the document's lock, so any instance can find it by its handle.</summary>
 public static class EditingEndpoints
 {
+    private const int HeartbeatsPerTtl = 3;
+
     public static void MapEditing(this IEndpointRouteBuilder endpoints)
     {
         var document = endpoints.MapGroup("/api/documents/{id:int}").RequireAuthorization();
@@ -25,14 +27,18 @@ public static class EditingEndpoints
         var mutex = locks.Mutex(DocumentLock.Name(id), new LeaseOptions { Owner = user.Identity?.Name });
         await using var lease = await mutex.TryAcquireAsync(ct);
         if (lease is null)
-            return Problems.LockedByAnotherUser((await editors.FindAsync(id, ct))?.Name);
+        {
+            var editor = await editors.FindAsync(id, ct);
+            return Problems.LockedByAnotherUser(editor?.Name);
+        }
 
-        if (await documents.OpenAsync(id, lease) is not { } document)
+        var document = await documents.OpenAsync(id, lease);
+        if (document is null)
             return Results.NotFound();
 
         var ttl = options.Value.Ttl;
         var handle = await lease.DetachAsync(ttl, ct);
-        return Results.Ok(new EditStarted(handle, document.Text, (int)(ttl / 3).TotalMilliseconds));
+        return Results.Ok(new EditStarted(handle, document.Text, (int)(ttl / HeartbeatsPerTtl).TotalMilliseconds));
     }
 
     private static async Task<IResult> HeartbeatAsync(int id, EditRequest request, ClaimsPrincipal user, ILockProvider locks, CancellationToken ct)
@@ -40,7 +46,8 @@ public static class EditingEndpoints
         if (locks.FindEdit(request.Handle, id, user.Identity?.Name) is not { } edit)
             return Problems.NotYourEdit();
 
-        return await edit.RenewAsync(ct) ? Results.NoContent() : Problems.EditHasEnded();
+        var renewed = await edit.RenewAsync(ct);
+        return renewed ? Results.NoContent() : Problems.EditHasEnded();
     }
 
     private static async Task<IResult> SaveAsync(int id, SaveRequest request, ClaimsPrincipal user, ILockProvider locks, IDocumentStore documents)
@@ -93,7 +100,8 @@ public static class EditingEndpoints
         int id, ClaimsPrincipal user, ILockProvider locks, ILockAdministration administration, IDocumentStore documents, EditorView editors,
         IOptions<EditorOptions> options, CancellationToken ct)
     {
-        if (await administration.ForceReleaseAsync(DocumentLock.Name(id), ct) is { } forced)
+        var forced = await administration.ForceReleaseAsync(DocumentLock.Name(id), ct);
+        if (forced is not null)
             await documents.EvictAsync(forced);
         return await EditAsync(id, user, locks, documents, editors, options, ct);
     }

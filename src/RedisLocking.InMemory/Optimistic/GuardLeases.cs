@@ -22,7 +22,8 @@ internal static class GuardLeases
         if (other is not null)
         {
             throw new ArgumentException(
-                $"The leases of '{first.Name}' and '{other.Name}' belong to two providers. A transaction can depend only on leases of one provider.", "request");
+                $"The leases of '{first.Name}' and '{other.Name}' belong to two providers. A transaction can depend only on leases of one provider.",
+                "request");
         }
 
         return first.Table;
@@ -30,9 +31,8 @@ internal static class GuardLeases
 
     private static void Collect(TransactionRequest request, HashSet<InMemoryLease> leases)
     {
-        var operations = request.Then.Concat(request.Else);
         var comparedLeases = request.Comparisons.Select(comparison => comparison.Lease);
-        var lifetimeLeases = operations.Select(operation => operation.Lifetime?.Lease);
+        var lifetimeLeases = request.Then.Concat(request.Else).Select(operation => operation.Lifetime?.Lease);
         foreach (var lease in comparedLeases.Concat(lifetimeLeases).OfType<ILockLease>())
         {
             if (lease is not InMemoryLease inMemoryLease)
@@ -46,7 +46,7 @@ internal static class GuardLeases
             leases.Add(inMemoryLease);
         }
 
-        foreach (var nested in operations.Select(operation => operation.Transaction).OfType<TransactionRequest>())
+        foreach (var nested in request.Then.Concat(request.Else).Select(operation => operation.Transaction).OfType<TransactionRequest>())
             Collect(nested, leases);
     }
 }

@@ -38,6 +38,7 @@ internal sealed class MemoryStep(
     {
         if (_conflicts.Count > 0)
             throw new VersionConflictException([.. _conflicts.Values]);
+
         // Deleting an entry that didn't exist before the transaction isn't a change.
         var changedKeys = _entries
             .Where(item => item.Value is not null || committed.Entries.ContainsKey(item.Key))

@@ -45,8 +45,8 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cur
         foreach (var witness in witnesses)
             part.Add(ChangeIds.Format(witness));
 
-        var ranges = new PartWriter();
         // The script expects the single keys first, then the prefixes, and then the groups.
+        var ranges = new PartWriter();
         AddRanges(ranges, after, range => range.IsSingle ? range.KeyPrefix : null);
         AddRanges(ranges, after, range => range.IsSingle ? null : range.KeyPrefix);
         AddRanges(ranges, after, range => range.GroupName);

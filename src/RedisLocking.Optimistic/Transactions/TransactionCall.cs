@@ -40,6 +40,7 @@ internal sealed class TransactionCall(TransactionRequest request, EncodedTransac
         var isEnded = error.StartsWith(LeaseHasEnded, StringComparison.Ordinal);
         if (!isEnded && !error.StartsWith(NotComparable, StringComparison.Ordinal))
             return base.ToException(error);
+
         // Both errors consist of the code and the one-based position of a key. COMPARE also has a description of the value's type.
         var words = error.Split(' ', 3);
         var position = int.Parse(words[1], CultureInfo.InvariantCulture);

@@ -70,9 +70,9 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         await root.Draft.FillAsync("what the administrator typed");
         (await root.SaveAsync()).ShouldBe(204);
 
-        await Expect(ann.Banner).ToContainTextAsync("Your edit has ended");
+        await Expect(ann.Banner).ToContainTextAsync("You are no longer editing");
         (await ann.SaveAsync()).ShouldBe(410);
-        await Expect(ann.Banner).ToContainTextAsync("Nothing more of it is saved. What you typed is still in this page.");
+        await Expect(ann.Banner).ToContainTextAsync("Further changes aren't saved. What you typed is still on this page.");
         await Expect(ann.Draft).ToHaveValueAsync("what Ann typed");
         await Expect(ann.Stored).ToHaveTextAsync("what the administrator typed");
         (await site.Database.TextAsync(document)).ShouldBe("what the administrator typed");
@@ -100,7 +100,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         (await bob.SaveAsync("Save and close")).ShouldBe(204);
 
         (await ann.SaveAsync()).ShouldBe(410);
-        await Expect(ann.Banner).ToContainTextAsync("Your edit has ended");
+        await Expect(ann.Banner).ToContainTextAsync("You are no longer editing");
         await Expect(ann.Draft).ToHaveValueAsync("what Ann typed");
         await Expect(ann.Stored).ToHaveTextAsync("what Bob typed");
         (await site.Database.TextAsync(document)).ShouldBe("what Bob typed");
