@@ -19,7 +19,9 @@ internal sealed class Dice(int seed) : Random
 
     public override double NextDouble()
     {
-        var mixed = _state += 0x9E3779B97F4A7C15;
+        // The multipliers and shifts are those of SplitMix64. The top 53 bits of the result fill the significand of a double.
+        _state += 0x9E3779B97F4A7C15;
+        var mixed = _state;
         mixed = (mixed ^ (mixed >> 30)) * 0xBF58476D1CE4E5B9;
         mixed = (mixed ^ (mixed >> 27)) * 0x94D049BB133111EB;
         return ((mixed ^ (mixed >> 31)) >> 11) / (double)(1L << 53);

@@ -14,9 +14,10 @@ internal static class Seeds
         var failures = new Dictionary<string, List<int>>();
         foreach (var seed in Enumerable.Range(first, count))
         {
-            if (await new Run(seed, traces: false).PlayAsync() is not { } broken)
+            var failure = await new Run(seed, traces: false).PlayAsync();
+            if (failure is null)
                 continue;
-            var promise = broken.Split(':')[0];
+            var promise = failure.Split(':')[0];
             if (failures.TryAdd(promise, []))
                 await ReportAsync(seed, lines);
             failures[promise].Add(seed);
@@ -47,13 +48,18 @@ internal static class Seeds
     private static async Task ReportAsync(int seed, int lines)
     {
         var run = new Run(seed, traces: true);
-        Console.WriteLine($"Seed {seed} breaks a promise: {await run.PlayAsync() ?? "the seed does not repeat its failure"}");
+        var failure = await run.PlayAsync();
+        Console.WriteLine($"Seed {seed} breaks a promise: {failure ?? "the seed does not repeat its failure"}");
         Console.WriteLine($"Repeat it with: tests/run.sh simulate --first {seed} --seeds 1\n{run.Scenario}");
         Console.WriteLine(string.Join('\n', run.Timeline.Lines.TakeLast(lines)));
     }
 
-    private static int OnOneThread(Func<Task<int>> play) =>
-        ThreadPool.SetMinThreads(1, 1) && ThreadPool.SetMaxThreads(1, 1)
-            ? Task.Run(play).GetAwaiter().GetResult()
-            : throw new InvalidOperationException("The thread pool cannot be limited to one thread.");
+    private static int OnOneThread(Func<Task<int>> play)
+    {
+        if (!ThreadPool.SetMinThreads(workerThreads: 1, completionPortThreads: 1))
+            throw new InvalidOperationException("The thread pool's minimum cannot be set to one thread.");
+        if (!ThreadPool.SetMaxThreads(workerThreads: 1, completionPortThreads: 1))
+            throw new InvalidOperationException("The thread pool cannot be limited to one thread.");
+        return Task.Run(play).GetAwaiter().GetResult();
+    }
 }

@@ -43,7 +43,8 @@ public sealed class SimulationTests
     {
         var trace = await GetOutputAsync("trace", "1", "500");
 
-        string[] families = ["Mutexes", "Permits"], operations = ["acquire", "ask", "stay", "renew", "extend", "release", "leave"];
+        string[] families = ["Mutexes", "Permits"];
+        string[] operations = ["acquire", "ask", "stay", "renew", "extend", "release", "leave"];
         string[] expected =
         [
             .. families.SelectMany(family => operations.Select(operation => $"runs {family}/{operation}")),

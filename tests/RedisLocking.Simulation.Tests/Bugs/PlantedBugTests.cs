@@ -20,8 +20,12 @@ public sealed class PlantedBugTests
         var files = RepositoryRoot.Read($"{Folder}/{patch}").Split("\n+++ b/")[1..];
 
         files.ShouldNotBeEmpty();
-        foreach (var lines in files.Select(file => file.Split("\ndiff ")[0].Split('\n')))
-            RepositoryRoot.Read(lines[0])
-                .ShouldContain(string.Join('\n', lines[1..].Where(line => line is [' ' or '-', ..]).Select(line => line[1..])), Case.Sensitive);
+        foreach (var file in files)
+        {
+            var lines = file.Split("\ndiff ")[0].Split('\n');
+            var path = lines[0];
+            var originalLines = lines[1..].Where(line => line is [' ' or '-', ..]).Select(line => line[1..]);
+            RepositoryRoot.Read(path).ShouldContain(string.Join('\n', originalLines), Case.Sensitive);
+        }
     }
 }

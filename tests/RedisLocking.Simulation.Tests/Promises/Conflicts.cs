@@ -32,15 +32,25 @@ internal sealed class Conflicts(Run run)
         if (request.Names.Any(lockName => HadLocalPart(rejected, lockName, since)))
             return;
         if (!rejected.Process.CompletedCalls.Exists(call => call.ArrivedAt >= since))
+        {
             throw new BrokenPromiseException(
                 $"an outage is never a conflict: {name} got a conflict, and Redis has not replied since {since.TotalMilliseconds:0} ms");
-        if (!request.Names.Any(lockName => run.History.IdsSince(lockName, since, WaitersCauseConflict(lockName)).Any(id => CanCauseConflict(id, rejected))))
+        }
+
+        var recentIds = request.Names.SelectMany(lockName => run.History.IdsSince(lockName, since, WaitersCauseConflict(lockName)));
+        if (!recentIds.Any(id => CanCauseConflict(id, rejected)))
+        {
             throw new BrokenPromiseException(
                 $"a conflict has a holder: {name} got a conflict, and no other caller has had the lock since {since.TotalMilliseconds:0} ms");
+        }
     }
 
     // A new caller doesn't overtake the waiters for a permit. During a hold-off, however, waiters can be queued for a free lock.
-    private bool WaitersCauseConflict(string name) => name == Request.Main && Scenario.Permits is not null && !(Scenario.HoldOff is not null && Scenario.LosesData);
+    private bool WaitersCauseConflict(string name)
+    {
+        var mayHoldOff = Scenario.HoldOff is not null && Scenario.LosesData;
+        return name == Request.Main && Scenario.Permits is not null && !mayHoldOff;
+    }
 
     // A caller that doesn't wait also gets a conflict while its own process is waiting for the lock.
     private bool HadLocalCompetitor(Attempt rejected, string name, TimeSpan since)
@@ -60,13 +70,23 @@ internal sealed class Conflicts(Run run)
     }
 
     // An AllOf caller holds the first locks while it waits for a later one, and has no lease yet. It detects a loss within one TTL.
-    private bool HadLocalPart(Attempt rejected, string name, TimeSpan since) =>
-        run.Referee.OpenAttempts.Exists(other => other.Request.Names.Length > 1 && IsCompetitor(other, rejected, name))
-        && run.History.IdsSince(name, Scenario.LosesData ? since - Scenario.Ttl : since, withWaiters: false).Any(id => run.GetProcess(id) == rejected.Process);
+    private bool HadLocalPart(Attempt rejected, string name, TimeSpan since)
+    {
+        if (!run.Referee.OpenAttempts.Exists(other => other.Request.Names.Length > 1 && IsCompetitor(other, rejected, name)))
+            return false;
 
-    private static bool IsCompetitor(Attempt other, Attempt rejected, string name) =>
-        other.Process == rejected.Process && other.Request.Names.Contains(name)
-            && (other.Worker != rejected.Worker || (other != rejected && rejected.Request.Upgraded is null && !other.Cancellation.IsCancellationRequested));
+        var heldSince = Scenario.LosesData ? since - Scenario.Ttl : since;
+        return run.History.IdsSince(name, heldSince, withWaiters: false).Any(id => run.GetProcess(id) == rejected.Process);
+    }
+
+    private static bool IsCompetitor(Attempt other, Attempt rejected, string name)
+    {
+        if (other.Process != rejected.Process || !other.Request.Names.Contains(name))
+            return false;
+        if (other.Worker != rejected.Worker)
+            return true;
+        return other != rejected && rejected.Request.Upgraded is null && !other.Cancellation.IsCancellationRequested;
+    }
 
     // After a fault, or if its calls are reordered, a process can conflict with an ID that it has abandoned.
     private bool CanCauseConflict(string id, Attempt rejected) =>

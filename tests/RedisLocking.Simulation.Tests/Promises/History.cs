@@ -43,7 +43,8 @@ internal sealed class History(Run run)
     public void OnForgetting(Server server, string? key)
     {
         Losses++;
-        LastEviction = key is null ? LastEviction : run.Now;
+        if (key is not null)
+            LastEviction = run.Now;
         _forgotten.AddRange(IdsIn(server, key).Select(id => (run.Now, id)));
         if (key is not null && IsLock(key))
             _evicted.AddRange(IdsIn(server, key).Select(id => (run.Now, id)));
@@ -79,16 +80,28 @@ internal sealed class History(Run run)
     public TimeSpan? ForgottenAt(LockEntry lockEntry) =>
         ForgottenAt(id => IsFor(id, lockEntry.Id) || id == lockEntry.Session?.Id || id == _readerOfWriter.GetValueOrDefault(lockEntry.Id));
 
-    public TimeSpan? ForgottenAt(Func<string, bool> isWanted) => _forgotten.FindLast(loss => isWanted(loss.Id)) is { Id: not null } last ? last.At : null;
+    public TimeSpan? ForgottenAt(Func<string, bool> matchesId)
+    {
+        var index = _forgotten.FindLastIndex(loss => matchesId(loss.Id));
+        return index >= 0 ? _forgotten[index].At : null;
+    }
 
     /// <summary>Returns whether a lock key was evicted after it had contained the ID for at least the specified time.</summary>
     public bool WasEvictedAfter(TimeSpan age, string id) => _evicted.Exists(eviction => eviction.Id == id && _changes.Exists(change =>
         change.At + age <= eviction.At && IsLock(change.Key) && IdsIn(change.Key, change.Entry).Any(held => held.Id == id)));
 
     /// <summary>Returns whether a stored ID represents the lease. Redis can replace a reader with its upgrade before the process is notified.</summary>
-    public static bool IsFor(string stored, string leaseId) =>
-        stored == leaseId
-            || (leaseId[^1] == 'r' && stored.EndsWith($"u{leaseId[(leaseId.LastIndexOf('/') + 1)..^1]}", StringComparison.Ordinal) && stored[3] == leaseId[3]);
+    public static bool IsFor(string stored, string leaseId)
+    {
+        if (stored == leaseId)
+            return true;
+        if (leaseId[^1] != 'r')
+            return false;
+
+        // The ID of an upgrade ends with "u" and the number of its reader. The character after "v1/" is the name of the process.
+        var readerNumber = leaseId[(leaseId.LastIndexOf('/') + 1)..^1];
+        return stored.EndsWith($"u{readerNumber}", StringComparison.Ordinal) && stored["v1/".Length] == leaseId["v1/".Length];
+    }
 
     /// <summary>Returns the IDs that held a lock at any moment since the specified time.</summary>
     public IEnumerable<string> IdsSince(string name, TimeSpan since, bool withWaiters)
@@ -98,7 +111,8 @@ internal sealed class History(Run run)
             foreach (var key in (string[])[Request.GetKey(name), Request.GetKey(name) + (withWaiters ? LockKeys.QueueSuffix : "")])
             {
                 var states = _changes.FindAll(change => change.Server == server && change.Key == key);
-                foreach (var (_, _, _, entry) in states[Math.Max(states.FindLastIndex(state => state.At < since), 0)..])
+                var firstRelevant = Math.Max(states.FindLastIndex(state => state.At < since), 0);
+                foreach (var (_, _, _, entry) in states[firstRelevant..])
                 {
                     foreach (var (id, ends) in IdsIn(key, entry))
                     {
@@ -117,14 +131,22 @@ internal sealed class History(Run run)
     {
         // A mutex shows waiters with a marker. The marker can be missing for a while if the holder found the lock free after a lease expired.
         var isMutex = run.Scenario.Permits is null;
-        var shown = isMutex ? key : key + LockKeys.QueueSuffix;
-        return _changes.Where(change => change.Key == shown).Reverse()
-            .TakeWhile(change => change.Entry is { } entry && change.Server.ToProcessTime(entry.Ends) > run.Now
-                && (isMutex ? entry.Text!.EndsWith('+') : entry.Members.Any(member => run.GetProcess(member.Name) != process)))
+        var watchedKey = isMutex ? key : key + LockKeys.QueueSuffix;
+        return _changes
+            .Where(change => change.Key == watchedKey)
+            .Reverse()
+            .TakeWhile(change => ShowsOtherWaiter(change.Server, change.Entry))
             .Min(change => (TimeSpan?)change.At);
+
+        bool ShowsOtherWaiter(Server server, Entry? entry)
+        {
+            if (entry is null || server.ToProcessTime(entry.Ends) <= run.Now)
+                return false;
+            return isMutex ? entry.Text!.EndsWith('+') : entry.Members.Any(member => run.GetProcess(member.Name) != process);
+        }
     }
 
-    /// <summary>The ids that hold a lock or a session on a server, or wait there.</summary>
+    /// <summary>Returns the IDs of the holders, sessions, and waiters in a key, or in all keys if <paramref name="key"/> is null.</summary>
     public static IEnumerable<string> IdsIn(Server server, string? key) => server.Keys.Snapshot()
         .Where(pair => key is null || pair.Key == key)
         .SelectMany(pair => IdsIn(pair.Key, pair.Value))

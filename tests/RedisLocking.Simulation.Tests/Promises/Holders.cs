@@ -16,11 +16,13 @@ internal sealed class Holders(Run run)
     /// <summary>Returns when the lock expires for the ID on a majority of the servers, or null if the ID doesn't hold the lock.</summary>
     public static TimeSpan? GetExpiration(Run run, string key, string id)
     {
-        var ends = Array.ConvertAll(run.Servers, server =>
-            server.Keys[key]?.Holders.FirstOrDefault(holder => History.IsFor(holder.Id, id)) is { Id: not null } found
-                ? server.ToProcessTime(found.Ends) : (TimeSpan?)null);
-        Array.Sort(ends);
-        return ends[ends.Length / 2];
+        var expirations = Array.ConvertAll<Server, TimeSpan?>(run.Servers, server =>
+        {
+            var match = server.Keys[key]?.Holders.FirstOrDefault(holder => History.IsFor(holder.Id, id));
+            return match is { Id: not null } found ? server.ToProcessTime(found.Ends) : null;
+        });
+        Array.Sort(expirations);
+        return expirations[expirations.Length / 2];
     }
 
     // A running holder might watch only its cancellation token, so the engine must signal it. A paused holder can only check the clock when it resumes.
@@ -57,8 +59,12 @@ internal sealed class Holders(Run run)
 
     public void CheckWasKept(Tenure tenure)
     {
-        if (Array.Find(tenure.Parts, part => part.Entry.WasLost && part.Entry.Loss != LossCause.MaxHold) is { } lost && MustKeep(tenure))
-            throw new BrokenPromiseException($"a long job keeps its lock: {tenure.Attempt.Worker.Name} lost its lease, because {lost.Entry.Loss.Description}");
+        var lost = Array.Find(tenure.Parts, part => part.Entry.WasLost && part.Entry.Loss != LossCause.MaxHold);
+        if (lost is not null && MustKeep(tenure))
+        {
+            throw new BrokenPromiseException(
+                $"a long job keeps its lock: {tenure.Attempt.Worker.Name} lost its lease, because {lost.Entry.Loss.Description}");
+        }
     }
 
     public void CheckRelease(Tenure tenure, bool wasHeld)
@@ -70,7 +76,8 @@ internal sealed class Holders(Run run)
     private static TimeSpan GetTtl(RedisLease lease) => (lease.Entry.Session ?? lease.Entry).Ttl;
 
     // Closing a session releases its locks, even while their holders are working.
-    private static bool WasInterruptedByShutdown(RedisLease lease) => lease.Entry is { HasEnded: true, Session: null } entry && entry.Loss == LossCause.Shutdown;
+    private static bool WasInterruptedByShutdown(RedisLease lease) =>
+        lease.Entry is { HasEnded: true, Session: null } entry && entry.Loss == LossCause.Shutdown;
 
     // Reaching the memory limit must not lose a lease. Sessions are excluded because they might have been closed.
     private bool MustKeep(Tenure tenure) => Scenario.HasNoFaultBut(Fault.FullMemory) && !Scenario.StartsTooSlowly && tenure.Attempt.Request.Session is null;
@@ -81,12 +88,17 @@ internal sealed class Holders(Run run)
                       from other in tenure.Parts
                       where tenure != granted && other.Name == part.Name && !(tenure.Shares(other) && granted.Shares(part))
                       select (Tenure: tenure, Part: other)).ToList();
-        var permits = part.Name == Request.Main ? Scenario.Permits ?? 1 : 1;
+        var mainPermits = Scenario.Permits ?? 1;
+        var permits = part.Name == Request.Main ? mainPermits : 1;
 
         if (others.Count >= permits)
             run.Referee.Releases.OnOverlap([.. others, (granted, part)], permits);
 
-        var holders = others.Where(other => ConsidersHeld(other.Tenure.Process, other.Part)).Select(other => other.Part).Append(part).ToList();
+        var holders = others
+            .Where(other => ConsidersHeld(other.Tenure.Process, other.Part))
+            .Select(other => other.Part)
+            .Append(part)
+            .ToList();
         if (holders.Count > permits && !holders.Exists(MayHaveSecondHolder))
             throw new BrokenPromiseException($"one holder: {holders.Count} workers believe that they have {part.Name}");
     }

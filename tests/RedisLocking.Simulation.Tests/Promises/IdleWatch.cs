@@ -37,8 +37,7 @@ internal sealed class IdleWatch(Run run)
     {
         var queued = run.Servers[0].Keys[Queue]?.Members ?? [];
         TrackJoinInFront([.. queued.Select(entry => entry.Name)]);
-        var hasRoom = queued is [var head, ..] && HoldersInRedis(run.Servers[0]) is var holders
-            && (holders.Count < (Scenario.Permits ?? 1) || (head.Name[^1] == 'r' && holders.TrueForAll(id => id[^1] == 'r')));
+        var hasRoom = queued is [var head, ..] && HasRoomFor(head.Name);
 
         // After a pause, a call can time out and be retried one interval later. A keep-alive and a poll follow.
         var maxIdleTime = (2 * WaitTimes.PollInterval) + (6 * Scenario.Latency) + TimeSpan.FromMilliseconds(30);
@@ -48,23 +47,41 @@ internal sealed class IdleWatch(Run run)
             maxIdleTime += WaitTimes.HandoffWindow - Scenario.Ttl;
         foreach (var (index, process) in run.Processes.Index())
         {
-            var isIdle = hasRoom && process is { HasEnded: false, IsPaused: false } && !AwaitsAnnouncedEnd(process)
-                && Array.Exists(queued, entry => run.GetProcess(entry.Name) == process && !_overtakenWithoutAlert.Contains(entry.Name))
-                && run.Referee.OpenAttempts.Exists(attempt => attempt.Process == process && attempt.Request.Names is [Request.Main]);
-            _idleSince[index] = isIdle ? _idleSince[index] ?? run.Now : null;
+            var isRunning = process is { HasEnded: false, IsPaused: false };
+            var isIdle = hasRoom && isRunning && !AwaitsAnnouncedEnd(process) && IsWaiting(process, queued);
+            if (isIdle)
+                _idleSince[index] ??= run.Now;
+            else
+                _idleSince[index] = null;
+
             if (run.Now - _idleSince[index] > maxIdleTime)
+            {
                 throw new BrokenPromiseException(
                     $"a dead waiter costs a claim: {process.Name} still waits, and the lock has had room since {_idleSince[index]?.TotalMilliseconds:0} ms");
+            }
         }
     }
 
+    private bool HasRoomFor(string waiterId)
+    {
+        var holders = HoldersInRedis(run.Servers[0]);
+        var areAllReaders = waiterId[^1] == 'r' && holders.TrueForAll(id => id[^1] == 'r');
+        return holders.Count < (Scenario.Permits ?? 1) || areAllReaders;
+    }
+
+    private bool IsWaiting(Process process, Member[] queued) =>
+        Array.Exists(queued, entry => run.GetProcess(entry.Name) == process && !_overtakenWithoutAlert.Contains(entry.Name))
+        && run.Referee.OpenAttempts.Exists(attempt => attempt.Process == process && attempt.Request.Names is [Request.Main]);
+
     // A message announces the start of a handoff window or a MinHold, so a process that reads it after a pause waits for that long again.
-    private bool AwaitsAnnouncedEnd(Process process) => process.Messages.Exists(message => run.Now < message.ArrivedAt + message.Text.Split(' ') switch
+    private bool AwaitsAnnouncedEnd(Process process) => process.Messages.Exists(message => run.Now < message.ArrivedAt + GetAnnouncedDelay(message.Text));
+
+    private static TimeSpan GetAnnouncedDelay(string message) => message.Split(' ') switch
     {
         ["alert", _] => WaitTimes.HandoffWindow,
-        ["ends", var left, _] => TimeSpan.FromMilliseconds(int.Parse(left)),
+        ["ends", var milliseconds, _] => TimeSpan.FromMilliseconds(int.Parse(milliseconds)),
         _ => TimeSpan.Zero,
-    });
+    };
 
     // An older process that joins at the head of the queue sends no alert, so the previous head detects it only at its next keep-alive.
     private void TrackJoinInFront(string[] queued)

@@ -45,7 +45,9 @@ internal static class Leftovers
             return isLeaseId || hasLockName ? $"'{text}'" : null;
         }
 
-        if (value is null || IsExcluded(value) || !seen.Add(value))
+        if (value is null || IsExcluded(value))
+            return null;
+        if (!seen.Add(value))
             return null;
 
         var found = GetChildren(value).Select(child => Find(child, seen)).FirstOrDefault(path => path is not null);
@@ -66,10 +68,14 @@ internal static class Leftovers
 
     private static FieldInfo[] GetFields(Type type)
     {
-        const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
-        if (Fields.TryGetValue(type, out var known))
-            return known;
-        var own = type.GetFields(Own).Where(field => field.FieldType is { IsPrimitive: false, IsEnum: false });
-        return Fields[type] = [.. own, .. type.BaseType is { } inherited ? GetFields(inherited) : []];
+        const BindingFlags DeclaredInstanceFields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+        if (Fields.TryGetValue(type, out var cached))
+            return cached;
+
+        var declared = type.GetFields(DeclaredInstanceFields).Where(field => field.FieldType is { IsPrimitive: false, IsEnum: false });
+        FieldInfo[] inherited = type.BaseType is { } baseType ? GetFields(baseType) : [];
+        FieldInfo[] fields = [.. declared, .. inherited];
+        Fields[type] = fields;
+        return fields;
     }
 }

@@ -13,9 +13,12 @@ internal sealed class MinHoldWatch(Run run)
 
     public void OnReleasing(Tenure tenure)
     {
-        // The server's clock can run 1% faster, and it counts whole milliseconds.
         foreach (var part in tenure.Parts.Where(part => part.KeepsMinHold))
-            _promises.Add(new Promise(part.Entry, part.GrantedAt + (0.99 * part.MinHold!.Value) - TimeSpan.FromMilliseconds(2), part.Entry.ExpiresAt));
+        {
+            // The server's clock can run 1% faster, and it counts whole milliseconds.
+            var minHoldEnd = part.GrantedAt + (0.99 * part.MinHold!.Value) - TimeSpan.FromMilliseconds(2);
+            _promises.Add(new Promise(part.Entry, minHoldEnd, part.Entry.ExpiresAt));
+        }
     }
 
     public void Check()
@@ -26,21 +29,25 @@ internal sealed class MinHoldWatch(Run run)
 
     private bool IsOver(Promise promise)
     {
-        var id = promise.Hold.Id;
-        var released = LeaseIdText.Released(promise.Hold.Id);
-        if (run.Now >= promise.Ends || run.History.ForgottenAt(forgotten => forgotten == id || forgotten == released) is not null)
+        var id = promise.LockEntry.Id;
+        var key = promise.LockEntry.Keys.Lock;
+        var releasedId = LeaseIdText.Released(id);
+        if (run.Now >= promise.MinHoldEnd || run.History.ForgottenAt(IsLeaseId) is not null)
             return true;
 
-        var servers = run.Servers.Count(server => server.Keys[promise.Hold.Keys.Lock]?.Holders.Any(holder => holder.Id == id || holder.Id == released) == true);
-        promise.HasArrived |= Holders.GetExpiration(run, promise.Hold.Keys.Lock, released) is not null;
-        if (servers > run.Servers.Length / 2)
+        var holdingServerCount = run.Servers.Count(server => server.Keys[key]?.Holders.Any(holder => IsLeaseId(holder.Id)) == true);
+        promise.HasArrived |= Holders.GetExpiration(run, key, releasedId) is not null;
+        if (holdingServerCount > run.Servers.Length / 2)
             return false;
-        if (!promise.HasArrived && run.Now >= promise.TtlEnds)
+        if (!promise.HasArrived && run.Now >= promise.TtlEnd)
             return true;
-        throw new BrokenPromiseException($"a released lock stays taken: {id} is gone, and its MinHold lasts until {promise.Ends.TotalMilliseconds:0} ms");
+        throw new BrokenPromiseException(
+            $"a released lock stays taken: {id} is gone, and its MinHold lasts until {promise.MinHoldEnd.TotalMilliseconds:0} ms");
+
+        bool IsLeaseId(string candidate) => candidate == id || candidate == releasedId;
     }
 
-    private sealed record Promise(LockEntry Hold, TimeSpan Ends, TimeSpan TtlEnds)
+    private sealed record Promise(LockEntry LockEntry, TimeSpan MinHoldEnd, TimeSpan TtlEnd)
     {
         public bool HasArrived { get; set; }
     }

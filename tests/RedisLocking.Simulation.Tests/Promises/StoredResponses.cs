@@ -19,9 +19,15 @@ internal sealed class StoredResponses(Run run)
         run.Trace?.Invoke($"{worker} responds to {key} with {response ?? "a rejection"}");
         if (run.History.Losses > 0)
             return;
-        if (response is null && Holders.ConsidersHeld(tenure.Process, tenure.Parts[0]))
-            throw new BrokenPromiseException($"the holder of a key can respond: {worker} was rejected for {key}");
-        if (response is not null && !_first.TryAdd(key, response) && _first[key] != response)
+        if (response is null)
+        {
+            if (Holders.ConsidersHeld(tenure.Process, tenure.Parts[0]))
+                throw new BrokenPromiseException($"the holder of a key can respond: {worker} was rejected for {key}");
+            return;
+        }
+
+        _first.TryAdd(key, response);
+        if (_first[key] != response)
             throw new BrokenPromiseException($"a key has one response: {worker} gave {response} after {_first[key]}");
     }
 }

@@ -23,7 +23,8 @@ internal sealed class Tokens(Run run)
         if (!_isNearClock || _version == run.History.Version)
             return;
         _version = run.History.Version;
-        if (Lead(run.Servers[0]) is var lead and > MaxLead)
+        var lead = Lead(run.Servers[0]);
+        if (lead > MaxLead)
             throw new BrokenPromiseException($"tokens follow the clock: the counter is {lead} microseconds ahead");
     }
 

@@ -45,8 +45,17 @@ internal sealed class Turns(Run run)
     }
 
     // A turn starts with the acquisition, and restarts with each reply that Redis sent before the other process arrived. A quorum has no queue.
-    private TimeSpan? GetTurnStart(Tenure first, RedisLease lease) =>
-        !Scenario.IsQuorum && !Scenario.LosesData && run.History.OthersWaitSince(lease.Entry.Keys.Lock, first.Process) is { } since
-            ? first.Process.CompletedCalls.Where(call => call.RanAt <= since).Select(call => call.ArrivedAt).Append(first.StartedAt).Max()
-            : null;
+    private TimeSpan? GetTurnStart(Tenure first, RedisLease lease)
+    {
+        if (Scenario.IsQuorum || Scenario.LosesData)
+            return null;
+        if (run.History.OthersWaitSince(lease.Entry.Keys.Lock, first.Process) is not { } since)
+            return null;
+
+        return first.Process.CompletedCalls
+            .Where(call => call.RanAt <= since)
+            .Select(call => call.ArrivedAt)
+            .Append(first.StartedAt)
+            .Max();
+    }
 }

@@ -43,7 +43,8 @@ internal sealed class Waits(Run run)
         }
 
         // Allow time for the releases, one second for the sweeps, and time to unsubscribe.
-        if (run.Processes[0] is { HasEnded: false } closing && closing.RunningTime > closing.ClosingSince + (2 * _maxCallTime) + TimeSpan.FromSeconds(1))
+        var maxCloseTime = (2 * _maxCallTime) + TimeSpan.FromSeconds(1);
+        if (run.Processes[0] is { HasEnded: false } closing && closing.RunningTime > closing.ClosingSince + maxCloseTime)
             throw new BrokenPromiseException($"every wait ends: {closing.Name} still closes its provider");
     }
 
@@ -78,12 +79,14 @@ internal sealed class Waits(Run run)
         // AllOf and upgrades first wait for a pending call, or release what they have acquired.
         var isSimple = request is { Names.Length: 1, Upgraded: null };
         var mayAwaitCleanUp = MayAwaitCleanUp(attempt);
-        if (isSimple && (attempt.Cancellation.IsCancellationRequested || (attempt.Process.ClosingSince is not null && !mayAwaitCleanUp)))
+        var isInterruptedByClose = attempt.Process.ClosingSince is not null && !mayAwaitCleanUp;
+        if (isSimple && (attempt.Cancellation.IsCancellationRequested || isInterruptedByClose))
             throw new BrokenPromiseException($"every wait ends: {name} was cancelled or closed, and still waits");
 
         // A wait that expires during a call gets that call's result. The longest chain is an extension, a release, and an attempt. During an outage,
         // a caller without a wait gets the result of the next poll.
-        var grace = ((isSimple && !mayAwaitCleanUp ? 3 : 7) * _maxCallTime) + WaitTimes.PollInterval;
+        var maxCalls = isSimple && !mayAwaitCleanUp ? 3 : 7;
+        var grace = (maxCalls * _maxCallTime) + WaitTimes.PollInterval;
         if (request.Wait >= TimeSpan.Zero && attempt.RunningTime > request.Wait + grace)
             throw new BrokenPromiseException($"every wait ends: {name} still waits, long after its timeout");
     }

@@ -59,8 +59,17 @@ internal sealed class Interpreter : IDisposable
 
     public void Dispose() => _lua.Dispose();
 
-    private StrongBox<int> Compile(string script) =>
-        _lua.LoadString(script, "script") == LuaStatus.OK ? new(_lua.Ref(LuaRegistry.Index)) : throw new InvalidOperationException((string?)Pop());
+    private StrongBox<int> Compile(string script)
+    {
+        var status = _lua.LoadString(script, "script");
+        if (status != LuaStatus.OK)
+        {
+            var error = (string?)Pop();
+            throw new InvalidOperationException(error);
+        }
+
+        return new StrongBox<int>(_lua.Ref(LuaRegistry.Index));
+    }
 
     private int RunCommand()
     {
@@ -96,8 +105,8 @@ internal sealed class Interpreter : IDisposable
             case Status status:
                 PushField("ok", status.Text);
                 break;
-            case ErrorReply refusal:
-                PushField("err", refusal.Text);
+            case ErrorReply error:
+                PushField("err", error.Text);
                 break;
             default:
                 _lua.PushBoolean(false);

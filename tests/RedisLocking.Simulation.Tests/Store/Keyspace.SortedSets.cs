@@ -19,12 +19,15 @@ internal sealed partial class Keyspace
 
     private static object[] Range(Member[] members, string[] words)
     {
-        var first = Rank(words[1]);
-        var last = Rank(words[2]);
-        first = Math.Max(first, 0);
+        var first = Math.Max(ParseRank(words[1]), 0);
+        var last = ParseRank(words[2]);
         return Listed(members.Skip(first).Take(last - first + 1), withScores: words.Length > 3);
 
-        int Rank(string word) => (int)ParseInt64(word) is var rank && rank < 0 ? members.Length + rank : rank;
+        int ParseRank(string word)
+        {
+            var rank = (int)ParseInt64(word);
+            return rank < 0 ? members.Length + rank : rank;
+        }
     }
 
     private object? OnSet(string command, string[] words)
@@ -49,11 +52,12 @@ internal sealed partial class Keyspace
 
         long Add()
         {
-            var onlyKnown = words[1] == "XX";
+            var updatesOnly = words[1] == "XX";
             var all = members.ToList();
-            foreach (var pair in words[(onlyKnown ? 2 : 1)..].Chunk(2))
+            foreach (var pair in words[(updatesOnly ? 2 : 1)..].Chunk(2))
             {
-                if (all.RemoveAll(member => member.Name == pair[1]) > 0 || !onlyKnown)
+                var existed = all.RemoveAll(member => member.Name == pair[1]) > 0;
+                if (existed || !updatesOnly)
                     all.Add(new Member(pair[1], Score(pair[0])));
             }
 

@@ -4,7 +4,7 @@ namespace RedisLocking.Simulation.Tests.Store;
 
 /// <summary>
 /// Simulates the keys of a server and the commands that the lock scripts call. A reply is null, a <see cref="long"/>, a string, an array of replies,
-/// a <see cref="Status"/>, or a <see cref="ErrorReply"/>. <see cref="StoreTests"/> compares this class with Redis.
+/// a <see cref="Status"/>, or an <see cref="ErrorReply"/>. <see cref="StoreTests"/> compares this class with Redis.
 /// </summary>
 internal sealed partial class Keyspace(IHost host)
 {
@@ -55,7 +55,8 @@ internal sealed partial class Keyspace(IHost host)
     public object? Run(string command, string[] words)
     {
         var addsData = command is "SET" or "APPEND" or "ZADD" or "HMSET";
-        if (!addsData && command is not ("DEL" or "DELIFEQ" or "PEXPIRE" or "ZREM" or "ZPOPMIN" or "ZREMRANGEBYSCORE"))
+        var isWrite = addsData || command is "DEL" or "DELIFEQ" or "PEXPIRE" or "ZREM" or "ZPOPMIN" or "ZREMRANGEBYSCORE";
+        if (!isWrite)
             return command[0] == 'Z' ? OnSet(command, words) : Read(command, words);
         if (LacksReplicas)
             return NoReplicas;

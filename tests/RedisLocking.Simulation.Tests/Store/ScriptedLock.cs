@@ -31,10 +31,12 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
     public async Task<object?> CallAsync(string call, string id, long ttl, bool useVariant) => call switch
     {
         "acquire" when scripts.AcquireArgumentCount == 2 => Rounded(AcquireReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock], ttl, 2, id))),
-        "acquire" =>
-            Rounded(AcquireReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock, _queue], ttl, 1, HandoffWindow, Channels, 0, QueueTtl, useVariant ? id : id + "?"))),
-        "join" or "ask" => Rounded(AcquireReply.From(await OnLockAsync(scripts.Poll, id, ttl, 2, GetJoinMode(call, useVariant), HandoffWindow, Channels, QueueTtl, 0))),
-        "stay" => Rounded(KeepAliveReply.From(await BatchAsync(scripts.KeepAlive, [_counter, _lock, _queue], Channels, QueueTtl, useVariant ? id + "!" : id))),
+        "acquire" => Rounded(AcquireReply.From(
+            await BatchAsync(scripts.Acquire, [_counter, _lock, _queue], ttl, 1, HandoffWindow, Channels, 0, QueueTtl, useVariant ? id : id + "?"))),
+        "join" or "ask" => Rounded(AcquireReply.From(
+            await OnLockAsync(scripts.Poll, id, ttl, 2, GetJoinMode(call, useVariant), HandoffWindow, Channels, QueueTtl, 0))),
+        "stay" => Rounded(KeepAliveReply.From(
+            await BatchAsync(scripts.KeepAlive, [_counter, _lock, _queue], Channels, QueueTtl, useVariant ? id + "!" : id))),
         "renew" => await BatchAsync(scripts.Renew, [_lock], ttl, id),
         "extend" => ExtendReply.From(await OnLockAsync(scripts.Extend, id, ttl, 2)),
         "release" => await BatchAsync(scripts.Release, [_counter, _lock, _queue], HandoffWindow, Channels, id),
@@ -51,7 +53,8 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
             return [(holder.TrimEnd('+'), Units((long)await CommandAsync("PTTL", _lock)))];
         var time = (long[])(await CommandAsync("TIME"))!;
         var now = (time[0] * 1000) + (time[1] / 1000);
-        return [.. (await MembersAsync()).Where(member => member.Ends > now).Select(member => (member.Id, Units(member.Ends - now))).Order()];
+        var members = await MembersAsync();
+        return [.. members.Where(member => member.Ends > now).Select(member => (member.Id, Units(member.Ends - now))).Order()];
     }
 
     /// <summary>Returns the queue entries, each followed by its score.</summary>
@@ -80,7 +83,11 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
         foreach (var (id, ends) in await MembersAsync())
             await CommandAsync("ZADD", _lock, ends - milliseconds, id);
         foreach (var key in (string[])[_lock, _queue])
-            await CommandAsync("PEXPIRE", key, (long)await CommandAsync("PTTL", key) - milliseconds);
+        {
+            var ttl = (long)await CommandAsync("PTTL", key);
+            await CommandAsync("PEXPIRE", key, ttl - milliseconds);
+        }
+
         return null;
     }
 
@@ -88,7 +95,11 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
 
     private async Task<List<(string Id, long Ends)>> MembersAsync()
     {
-        string[] members = await TextAsync() is null ? (string[])(await CommandAsync("ZRANGE", _lock, 0, -1, "WITHSCORES"))! : [];
+        var mutexHolder = await TextAsync();
+        if (mutexHolder is not null)
+            return [];
+
+        var members = (string[])(await CommandAsync("ZRANGE", _lock, 0, -1, "WITHSCORES"))!;
         return [.. members.Chunk(2).Where(member => member[1] != "inf").Select(member => (member[0], long.Parse(member[1])))];
     }
 

@@ -94,7 +94,10 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
             if (call == "listen")
             {
                 var channel = _real.Channels + id.Split('/')[^2];
-                await _subscriber.SendAsync(!_channels.Remove(channel) && _channels.Add(channel) ? "SUBSCRIBE" : "UNSUBSCRIBE", channel);
+                var wasSubscribed = _channels.Remove(channel);
+                if (!wasSubscribed)
+                    _channels.Add(channel);
+                await _subscriber.SendAsync(wasSubscribed ? "UNSUBSCRIBE" : "SUBSCRIBE", channel);
                 return;
             }
 
@@ -110,8 +113,13 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
         private async Task<List<string>> MessagesAsync()
         {
             List<string> messages = [];
-            for (var reply = await _subscriber.SendAsync("PING"); reply.Texts is ["message", _, var text]; reply = await _subscriber.ReadAsync())
+            var reply = await _subscriber.SendAsync("PING");
+            while (reply.Texts is ["message", _, var text])
+            {
                 messages.Add(text!);
+                reply = await _subscriber.ReadAsync();
+            }
+
             return messages;
         }
 

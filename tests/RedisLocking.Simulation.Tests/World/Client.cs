@@ -71,7 +71,8 @@ internal sealed class Client
         ("ConfigureAsync", _) => Task.FromResult(true),
         ("get_IsConnected", _) => true,
         ("get_Database", _) => 0,
-        ("get_Configuration" or "add_ConnectionFailed" or "remove_ConnectionFailed" or "add_ConfigurationChanged" or "remove_ConfigurationChanged", _) => null,
+        ("get_Configuration", _) => null,
+        ("add_ConnectionFailed" or "remove_ConnectionFailed" or "add_ConfigurationChanged" or "remove_ConfigurationChanged", _) => null,
         _ => throw new NotSupportedException($"The simulated client does not support {member}."),
     };
 

@@ -109,9 +109,9 @@ internal sealed class Connection(Run run, Process process, Server server)
 
         void DeliverReply(object? reply, TimeSpan ranAt)
         {
-            if (reply is ErrorReply refusal)
+            if (reply is ErrorReply errorReply)
             {
-                Fail(new RedisServerException(default, CommandFlags.None, refusal.Text));
+                Fail(new RedisServerException(default, CommandFlags.None, errorReply.Text));
             }
             else if (!completion.Task.IsCompleted)
             {
@@ -176,7 +176,9 @@ internal sealed class Connection(Run run, Process process, Server server)
         var transitTime = run.Dice.UpTo(Scenario.Latency);
         if (!keepsOrder)
             return transitTime;
-        lastArrival = run.Now + transitTime > lastArrival ? run.Now + transitTime : lastArrival;
+        var arrival = run.Now + transitTime;
+        if (arrival > lastArrival)
+            lastArrival = arrival;
         return lastArrival - run.Now;
     }
 

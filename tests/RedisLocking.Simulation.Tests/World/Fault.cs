@@ -1,5 +1,6 @@
 namespace RedisLocking.Simulation.Tests.World;
 
+/// <summary>Specifies a failure that a run can inject.</summary>
 internal enum Fault
 {
     /// <summary>A call fails immediately without being sent.</summary>
@@ -26,6 +27,7 @@ internal enum Fault
     /// <summary>A process is paused for a while.</summary>
     Pause,
 
+    /// <summary>A process exits without releasing its locks.</summary>
     Crash,
 
     /// <summary>A provider is disposed while it is in use.</summary>

@@ -29,7 +29,9 @@ internal sealed class IdempotentWork(Run run, Process process)
         if (response is null && record.Token == token)
         {
             await work();
-            if (await _responseStore.KeepAsync(new(_record.Name, token, _record.Request, Encoding.ASCII.GetBytes($"{token}"), _record.KeepFor)))
+            var responseBytes = Encoding.ASCII.GetBytes($"{token}");
+            var wasStored = await _responseStore.KeepAsync(new(_record.Name, token, _record.Request, responseBytes, _record.KeepFor));
+            if (wasStored)
                 response = $"{token}";
         }
 

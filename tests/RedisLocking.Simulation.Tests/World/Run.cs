@@ -123,7 +123,10 @@ internal sealed class Run
                 CloseSessionsOfLostReleases();
             }
 
-            if (Now > WorkEnds || !await StepAsync())
+            var canContinue = Now <= WorkEnds;
+            if (canContinue)
+                canContinue = await StepAsync();
+            if (!canContinue)
                 throw new BrokenPromiseException($"every wait ends: {busy.Name} still waits, long after the last fault");
         }
     }
@@ -163,7 +166,8 @@ internal sealed class Run
     {
         if (!Timeline.Step())
             return false;
-        if (++_steps > MaxSteps)
+        _steps++;
+        if (_steps > MaxSteps)
             throw new BrokenPromiseException("cost follows events: the run does not come to rest");
         while (ThreadPool.PendingWorkItemCount > 0)
             await Task.Yield();
@@ -184,7 +188,12 @@ internal sealed class Run
         var server = Dice.OneOf<Server>(Servers);
         var duration = Dice.Scale(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(5));
         if (Scenario.Happens(Fault.Outage))
-            Array.ForEach(Dice.Chance(0.5) ? process.Connections : process.Connections[..1], connection => connection.BeginOutage(duration));
+        {
+            var affectedConnections = Dice.Chance(0.5) ? process.Connections : process.Connections[..1];
+            foreach (var connection in affectedConnections)
+                connection.BeginOutage(duration);
+        }
+
         if (Scenario.Happens(Fault.Pause))
             process.Pause(duration);
         if (Scenario.Happens(Fault.Unsubscribed))

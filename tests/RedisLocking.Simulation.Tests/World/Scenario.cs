@@ -24,6 +24,7 @@ internal sealed class Scenario
         var usesIdempotency = secondDice.Chance(0.1);
         StopsSlowly = secondDice.Chance(0.5);
         ClosesSessionLast = secondDice.Chance(0.3);
+        // Some scenarios are too specific to occur by chance, so a fixed share of the seeds is reserved for each of them.
         StallsHandOffs = seed % 50 == 0;
         FillsMemory = seed % 50 == 25;
         PassesPermits = seed % 50 == 10;
@@ -39,10 +40,16 @@ internal sealed class Scenario
         HasSessions = Permits is null && !IsQuorum && Load != Load.Herd && dice.Chance(0.3);
         HasIdempotentRequests = usesIdempotency && Permits is null && !IsQuorum && !HasSessions;
         HasMixedTtls = dice.Chance(0.2);
-        Ttl = TimeSpan.FromMilliseconds(Load switch { Load.Patient or Load.Upgrading => 30_000, Load.Herd => 300, _ => dice.OneOf(300, 3000, 30_000) });
+        Ttl = TimeSpan.FromMilliseconds(Load switch
+        {
+            Load.Patient or Load.Upgrading => 30_000,
+            Load.Herd => 300,
+            _ => dice.OneOf(300, 3000, 30_000),
+        });
         MaxHold = Load != Load.Herd && dice.Chance(0.3) ? Ttl + dice.UpTo(Ttl) : null;
-        MinHold = Load is not (Load.Backlog or Load.Saturated) && dice.Chance(0.2)
-            ? dice.Scale(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(Load == Load.Patient ? 10 : 2)) : null;
+        var maxMinHold = TimeSpan.FromSeconds(Load == Load.Patient ? 10 : 2);
+        var hasMinHold = Load is not (Load.Backlog or Load.Saturated) && dice.Chance(0.2);
+        MinHold = hasMinHold ? dice.Scale(TimeSpan.FromMilliseconds(1), maxMinHold) : null;
         HoldOff = IsQuorum || dice.Chance(0.25) ? TimeSpan.FromSeconds(Math.Max(Ttl.TotalSeconds, 1)) : null;
         ReleasesInBackground = upgrades || dice.Chance(HasExchanges ? 0.6 : 0.25);
         OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
@@ -230,8 +237,10 @@ internal sealed class Scenario
     }
 }
 
+/// <summary>Specifies the number of workers in a run and how they use the lock.</summary>
 internal enum Load
 {
+    /// <summary>Each process has one to three workers.</summary>
     Few,
 
     /// <summary>More workers with short hold times, so that some waiters have no queue entry in Redis and locks are passed within a process.</summary>

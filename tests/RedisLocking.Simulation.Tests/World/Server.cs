@@ -134,7 +134,8 @@ internal sealed class Server : IHost
         Keys.Restore(snapshot);
         _run.History.OnRestored(this);
         _known.Clear();
-        Info = $"run_id:{++_runId} master_replid:{_runId} master_replid2:1";
+        _runId++;
+        Info = $"run_id:{_runId} master_replid:{_runId} master_replid2:1";
         _downUntil = _run.Now + _run.Dice.Scale(MinFailoverTime, TimeSpan.FromMilliseconds(200));
         if (_run.Dice.Chance(0.2))
         {
@@ -144,6 +145,9 @@ internal sealed class Server : IHost
 
         // Behind a proxy, the connections stay open.
         if (_run.Dice.Chance(0.5))
-            Connections.ForEach(connection => connection.Reconnect());
+        {
+            foreach (var connection in Connections)
+                connection.Reconnect();
+        }
     }
 }

@@ -20,7 +20,13 @@ internal sealed class Timeline(bool traces)
     /// <summary>Gets a delegate that adds a line to the trace, or null if tracing is off, so that the line isn't formatted.</summary>
     public Action<string>? Trace => traces ? Write : null;
 
-    public void After(TimeSpan delay, Action action) => _events.Enqueue(action, (delay > TimeSpan.Zero ? Now + delay : Now, _added++));
+    /// <summary>Schedules an event. Events that are due at the same time run in the order in which they were scheduled.</summary>
+    public void After(TimeSpan delay, Action action)
+    {
+        var dueAt = delay > TimeSpan.Zero ? Now + delay : Now;
+        _events.Enqueue(action, (dueAt, _added));
+        _added++;
+    }
 
     /// <summary>Runs the next event. Returns false if there is none.</summary>
     public bool Step()

@@ -52,15 +52,24 @@ internal sealed class Worker(Run run, Process process, int number)
     {
         var request = _behavior.Request();
         if (_behavior.UsesSession())
-            request = request with { Session = await process.SessionAsync(), Options = new LeaseOptions() };
+        {
+            var session = await process.SessionAsync();
+            request = request with { Session = session, Options = new LeaseOptions() };
+        }
+
         if (run.Scenario.HasIdempotentRequests && request.Names is [Request.Main])
             request = request with { Idempotent = new IdempotentWork(run, process) };
-        if (await AcquireAsync(request) is not { } tenure)
+        var tenure = await AcquireAsync(request);
+        if (tenure is null)
             return;
 
         try
         {
-            await (request.Idempotent?.RunAsync(tenure, WorkAsync) ?? WorkAsync());
+            if (request.Idempotent is { } idempotent)
+                await idempotent.RunAsync(tenure, WorkAsync);
+            else
+                await WorkAsync();
+
             while (request is { Names: [Request.Main], Options.MinHold: null } && _behavior.Exchanges())
             {
                 tenure = await ExchangeAsync(tenure);
@@ -81,7 +90,8 @@ internal sealed class Worker(Run run, Process process, int number)
             process.After(after, CancelIfOpen);
         try
         {
-            return Referee.OnResult(attempt, await request.SendAsync(process.Locks, run.Scenario, cancellation.Token));
+            var lease = await request.SendAsync(process.Locks, run.Scenario, cancellation.Token);
+            return Referee.OnResult(attempt, lease);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -103,15 +113,22 @@ internal sealed class Worker(Run run, Process process, int number)
     private async Task<Tenure> ExchangeAsync(Tenure tenure)
     {
         if (tenure.Reads)
-            return await AcquireAsync(tenure.Attempt.Request with { Reads = false, Wait = _behavior.Wait(), Upgraded = tenure.Lease }) ?? tenure;
+        {
+            var upgrade = tenure.Attempt.Request with { Reads = false, Wait = _behavior.Wait(), Upgraded = tenure.Lease };
+            var upgraded = await AcquireAsync(upgrade);
+            return upgraded ?? tenure;
+        }
+
         run.Trace?.Invoke($"{Name} downgrades");
         tenure.IsDowngrading = true;
-        return Referee.OnDowngraded(tenure, await tenure.Lease.DowngradeAsync());
+        var readLease = await tenure.Lease.DowngradeAsync();
+        return Referee.OnDowngraded(tenure, readLease);
     }
 
     private Task WorkAsync()
     {
-        var holding = _holding = new TaskCompletionSource();
+        var holding = new TaskCompletionSource();
+        _holding = holding;
         process.After(process.ClosingSince is null ? _behavior.HoldingTime() : TimeSpan.Zero, () => holding.TrySetResult());
         return holding.Task;
     }
@@ -125,9 +142,14 @@ internal sealed class Worker(Run run, Process process, int number)
         try
         {
             if (_behavior.ReleasesInBackground())
+            {
                 await tenure.Lease.DisposeAsync();
+            }
             else
-                Referee.OnReleased(tenure, await tenure.Lease.ReleaseAsync());
+            {
+                var wasHeld = await tenure.Lease.ReleaseAsync();
+                Referee.OnReleased(tenure, wasHeld);
+            }
         }
         finally
         {

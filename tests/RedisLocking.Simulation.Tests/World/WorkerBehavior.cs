@@ -41,8 +41,11 @@ internal sealed class WorkerBehavior(Run run, Process process, int number)
     public Request Request()
     {
         if (Scenario.Load == Load.Herd)
-            return new Request(
-                [$"order:{100 + number}"], Reads: false, new LeaseOptions { Ttl = Scenario.Ttl - TimeSpan.FromMilliseconds(number) }, TimeSpan.Zero);
+        {
+            var uniqueTtl = Scenario.Ttl - TimeSpan.FromMilliseconds(number);
+            return new Request([$"order:{100 + number}"], Reads: false, new LeaseOptions { Ttl = uniqueTtl }, TimeSpan.Zero);
+        }
+
         var names = Scenario.HasAllOf
             ? Dice.OneOf<string[]>([World.Request.Main], [World.Request.Second], [World.Request.Second, World.Request.Main])
             : [World.Request.Main];
@@ -81,7 +84,8 @@ internal sealed class WorkerBehavior(Run run, Process process, int number)
     // Often choose a time close to MaxHold, where renewals get shorter. A long TTL exists to reveal leftovers, and would only add steps here.
     public TimeSpan HoldingTime()
     {
-        var maxTime = Scenario.Ttl.TotalSeconds > 10 ? TimeSpan.FromSeconds(1) : 1.1 * (Scenario.MaxHold ?? (1.5 * Scenario.Ttl));
+        var referenceTime = Scenario.MaxHold ?? (1.5 * Scenario.Ttl);
+        var maxTime = Scenario.Ttl.TotalSeconds > 10 ? TimeSpan.FromSeconds(1) : 1.1 * referenceTime;
         return Scenario.Load switch
         {
             Load.Patient => Dice.UpTo(TimeSpan.FromSeconds(8)),
