@@ -22,7 +22,7 @@ public sealed class OpenApiTests
     [InlineData("/shelves/{id}/free", "get", new[] { "200" })]
     public async Task OpenAPI_document_lists_the_error_responses_of_protected_endpoints(string path, string method, string[] statusCodes)
     {
-        var responses = await ResponsesAsync(path, method);
+        var responses = await GetResponsesAsync(path, method);
 
         responses.EnumerateObject().Select(response => response.Name).ShouldBe(statusCodes, ignoreOrder: true);
         foreach (var response in responses.EnumerateObject().Where(response => response.Name != "200"))
@@ -36,7 +36,7 @@ public sealed class OpenApiTests
     [Fact]
     public async Task OpenAPI_response_that_the_endpoint_declares_is_not_replaced()
     {
-        var conflict = (await ResponsesAsync("/own", "post")).GetProperty("409");
+        var conflict = (await GetResponsesAsync("/own", "post")).GetProperty("409");
 
         conflict.GetProperty("content").EnumerateObject().Select(content => content.Name).ShouldBe(["application/json"]);
     }
@@ -44,15 +44,15 @@ public sealed class OpenApiTests
     [Fact]
     public async Task OpenAPI_document_lists_the_key_header_of_an_idempotent_endpoint()
     {
-        var header = (await OperationAsync("/idempotent", "post")).GetProperty("parameters").EnumerateArray().ShouldHaveSingleItem();
+        var header = (await GetOperationAsync("/idempotent", "post")).GetProperty("parameters").EnumerateArray().ShouldHaveSingleItem();
 
         (header.GetProperty("name").GetString(), header.GetProperty("in").GetString(), header.GetProperty("required").GetBoolean())
             .ShouldBe(("Idempotency-Key", "header", true));
     }
 
-    private static async Task<JsonElement> ResponsesAsync(string path, string method) => (await OperationAsync(path, method)).GetProperty("responses");
+    private static async Task<JsonElement> GetResponsesAsync(string path, string method) => (await GetOperationAsync(path, method)).GetProperty("responses");
 
-    private static async Task<JsonElement> OperationAsync(string path, string method)
+    private static async Task<JsonElement> GetOperationAsync(string path, string method)
     {
         await using var app = await TestApp.StartAsync(
             app =>

@@ -11,25 +11,25 @@ public sealed class ErrorPageTests
 {
     private const string ApplicationPage = "The application's page";
 
-    private static readonly Dictionary<string, Action<WebApplication>> ErrorPages = new()
+    private static readonly Dictionary<string, Action<WebApplication>> ErrorPageSetups = new()
     {
         ["none"] = _ => { },
-        ["any method"] = app => ReExecute(app).Map("/error", () => ApplicationPage),
-        ["GET only"] = app => ReExecute(app).MapGet("/error", () => ApplicationPage),
-        ["missing"] = app => ReExecute(app),
-        ["rejects POST"] = app => ReExecute(app).Map("/error", () => Results.BadRequest()),
-        ["catch-all 404"] = app => ReExecute(app).MapFallback(() => Results.Text(ApplicationPage, statusCode: 404)),
-        ["exception handler first"] = app => ReExecute((WebApplication)app.UseExceptionHandler("/error")).MapGet("/error", () => ApplicationPage),
-        ["exception handler last"] = app => ((WebApplication)ReExecute(app).UseExceptionHandler("/error")).MapGet("/error", () => ApplicationPage),
+        ["any method"] = app => UseErrorPage(app).Map("/error", () => ApplicationPage),
+        ["GET only"] = app => UseErrorPage(app).MapGet("/error", () => ApplicationPage),
+        ["missing"] = app => UseErrorPage(app),
+        ["rejects POST"] = app => UseErrorPage(app).Map("/error", () => Results.BadRequest()),
+        ["catch-all 404"] = app => UseErrorPage(app).MapFallback(() => Results.Text(ApplicationPage, statusCode: 404)),
+        ["exception handler first"] = app => UseErrorPage((WebApplication)app.UseExceptionHandler("/error")).MapGet("/error", () => ApplicationPage),
+        ["exception handler last"] = app => ((WebApplication)UseErrorPage(app).UseExceptionHandler("/error")).MapGet("/error", () => ApplicationPage),
     };
 
-    public static TheoryData<string> Setups => [.. ErrorPages.Keys];
+    public static TheoryData<string> Setups => [.. ErrorPageSetups.Keys];
 
     [Theory]
     [MemberData(nameof(Setups))]
     public async Task A_rejected_form_post_receives_409_or_503_with_a_body(string setup)
     {
-        await using var app = await StartAsync(ErrorPages[setup]);
+        await using var app = await StartAsync(ErrorPageSetups[setup]);
 
         foreach (var (path, status) in new[] { ("attribute", 409), ("conflict-in-code", 409), ("lost-in-code", 503) })
         {
@@ -46,7 +46,7 @@ public sealed class ErrorPageTests
     [Fact]
     public async Task A_lock_conflict_of_an_idempotent_request_keeps_its_status_if_the_error_page_returns_404()
     {
-        await using var app = await StartAsync(ErrorPages["catch-all 404"]);
+        await using var app = await StartAsync(ErrorPageSetups["catch-all 404"]);
         app.Http.DefaultRequestHeaders.Add("Idempotency-Key", "a");
 
         using var response = await PostAsync(app, "idempotent");
@@ -57,7 +57,7 @@ public sealed class ErrorPageTests
     [Fact]
     public async Task An_empty_error_response_of_the_application_is_not_changed()
     {
-        await using var app = await StartAsync(ErrorPages["GET only"]);
+        await using var app = await StartAsync(ErrorPageSetups["GET only"]);
 
         using var response = await PostAsync(app, "application-conflict");
 
@@ -74,7 +74,7 @@ public sealed class ErrorPageTests
         ((int)response.StatusCode, response.Headers.Location?.OriginalString).ShouldBe((302, "/error/409"));
     }
 
-    private static WebApplication ReExecute(WebApplication app) => (WebApplication)app.UseStatusCodePagesWithReExecute("/error");
+    private static WebApplication UseErrorPage(WebApplication app) => (WebApplication)app.UseStatusCodePagesWithReExecute("/error");
 
     private static async Task<TestApp> StartAsync(Action<WebApplication> addErrorPages)
     {

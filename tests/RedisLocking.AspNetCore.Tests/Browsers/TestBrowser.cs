@@ -10,7 +10,7 @@ public sealed class TestBrowser : IAsyncDisposable
 {
     private const int TimeoutMilliseconds = 60_000;
 
-    private readonly Lazy<Task<Chromium>> _started = new(Chromium.StartAsync);
+    private readonly Lazy<Task<Chromium>> _chromium = new(Chromium.StartAsync);
 
     /// <summary>Opens the address and runs the callback on the page.</summary>
     public async Task VisitAsync(Uri address, Func<IPage, Task> visit)
@@ -18,7 +18,8 @@ public sealed class TestBrowser : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(address);
         ArgumentNullException.ThrowIfNull(visit);
         RunningTest.RequireTier(TestTier.System, "uses a browser");
-        await using var context = await (await _started.Value).Browser.NewContextAsync();
+        var chromium = await _chromium.Value;
+        await using var context = await chromium.Browser.NewContextAsync();
         context.SetDefaultTimeout(TimeoutMilliseconds);
         var page = await context.NewPageAsync();
         await page.GotoAsync(address.ToString());
@@ -27,7 +28,10 @@ public sealed class TestBrowser : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_started is { IsValueCreated: true, Value.IsCompletedSuccessfully: true })
-            await (await _started.Value).DisposeAsync();
+        if (_chromium is { IsValueCreated: true, Value.IsCompletedSuccessfully: true })
+        {
+            var chromium = await _chromium.Value;
+            await chromium.DisposeAsync();
+        }
     }
 }

@@ -51,15 +51,15 @@ public sealed class RequestMetricsTests
             locking => locking.AddPolicy("open", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }));
         using var measured = Measure(app.Services);
 
-        await app.Http.PostAsync("orders/7", null);
+        await app.Http.PostAsync("orders/7", content: null);
         await using (await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero))
-            await app.Http.PostAsync("orders/7", null);
-        await app.Http.PostAsync("orders/%7D", null);
-        await app.Http.PostAsync("own", null);
-        await app.Http.PostAsync("free", null);
+            await app.Http.PostAsync("orders/7", content: null);
+        await app.Http.PostAsync("orders/%7D", content: null);
+        await app.Http.PostAsync("own", content: null);
+        await app.Http.PostAsync("free", content: null);
         app.Locks.IsDown = true;
-        await app.Http.PostAsync("orders/7", null);
-        await app.Http.PostAsync("open/7", null);
+        await app.Http.PostAsync("orders/7", content: null);
+        await app.Http.PostAsync("open/7", content: null);
 
         measured.TagsInOrder("redislocking.requests").ShouldBe(
             [

@@ -24,7 +24,8 @@ public sealed class DeadlockTests
             }),
             services: services => services.AddSingleton<ILockProvider>(_ => new InMemoryLockProvider(new() { Deadlocks = { QuickVictim = true } })));
 
-        var responses = await Task.WhenAll(app.Http.PostAsync("transfers/0", null), app.Http.PostAsync("transfers/1", null)).WithTestTimeout();
+        var responses = await Task.WhenAll(app.Http.PostAsync("transfers/0", content: null), app.Http.PostAsync("transfers/1", content: null))
+            .WithTestTimeout();
 
         responses.Select(response => response.StatusCode).ShouldBe([HttpStatusCode.OK, HttpStatusCode.Conflict], ignoreOrder: true);
     }

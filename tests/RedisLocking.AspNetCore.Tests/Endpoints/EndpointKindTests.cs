@@ -59,7 +59,7 @@ public sealed class EndpointKindTests
             .AddEndpointFilter(async (context, next) => $"{context.HttpContext.Features.Get<ILockLeaseFeature>()!.Lease!.Name} {await next(context)}")
             .RequireLock("a"));
 
-        using var response = await app.Http.PostAsync("", null);
+        using var response = await app.Http.PostAsync("", content: null);
 
         (await response.Content.ReadAsStringAsync()).ShouldContain("a handler");
     }
@@ -105,10 +105,10 @@ public sealed class EndpointKindTests
         var importer = app.Services.GetRequiredService<Importer>();
         await importer.Acquired.WithTestTimeout();
 
-        using var rejected = await app.Http.PostAsync("import", null);
-        importer.End();
+        using var rejected = await app.Http.PostAsync("import", content: null);
+        importer.Complete();
         await importer.ExecuteTask!.WithTestTimeout();
-        using var served = await app.Http.PostAsync("import", null);
+        using var served = await app.Http.PostAsync("import", content: null);
 
         (rejected.StatusCode, served.StatusCode).ShouldBe((HttpStatusCode.Conflict, HttpStatusCode.OK));
     }
@@ -122,17 +122,17 @@ public sealed class EndpointKindTests
     private sealed class Importer(ILockProvider locks) : BackgroundService
     {
         private readonly TaskCompletionSource _acquired = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private readonly TaskCompletionSource _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task Acquired => _acquired.Task;
 
-        public void End() => _end.SetResult();
+        public void Complete() => _completion.SetResult();
 
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             await using var lease = await locks.Mutex("import").AcquireAsync(TimeSpan.Zero, stoppingToken);
             _acquired.SetResult();
-            await _end.Task.WaitAsync(stoppingToken);
+            await _completion.Task.WaitAsync(stoppingToken);
         }
     }
 }

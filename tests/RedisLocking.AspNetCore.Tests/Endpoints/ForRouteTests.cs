@@ -20,8 +20,8 @@ public sealed class ForRouteTests
         await using var app = await TestApp.StartAsync(app => MapAccount(app).ForRoute(route).RequireLock("a"));
         await using var held = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
 
-        (await app.Http.PostAsync("account/register/1", null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
-        (await app.Http.PostAsync("account/login", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
+        (await app.Http.PostAsync("account/register/1", content: null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await app.Http.PostAsync("account/login", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class ForRouteTests
 
         (await app.Http.GetStringAsync("member/register")).ShouldBe("form");
         (await app.Http.PostAsync("member/register", new FormUrlEncodedContent([new("email", "ann")]))).StatusCode.ShouldBe(HttpStatusCode.Conflict);
-        (await app.Http.PostAsync("member/login", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
+        (await app.Http.PostAsync("member/login", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
     }
 
     [Fact]
@@ -85,20 +85,26 @@ public sealed class ForRouteTests
     [InlineData("no lock", false)]
     public async Task Startup_fails_if_another_builder_maps_the_selected_action_without_a_lock_setting(string? setting, bool failsStartup)
     {
-        var failure = await Record.ExceptionAsync(async () => await (await StartMembersAsync(app =>
+        var failure = await Record.ExceptionAsync(async () =>
+        {
+            await using var started = await StartMembersAsync(MapRoutes);
+        });
+
+        var reportsOtherRoute = failure?.Message.Contains("the route \"/signup\" reaches the same handler") ?? false;
+        reportsOtherRoute.ShouldBe(failsStartup, failure?.Message);
+
+        void MapRoutes(WebApplication app)
         {
             var other = app.MapControllerRoute("signup", "signup", new { controller = "Member", action = "Register" });
-            _ = setting switch
-            {
-                "metadata" => other.ForRoute("/signup").WithMetadata("anything"),
-                "lock" => other.ForRoute("/signup").RequireLock("{form:email}"),
-                "no lock" => other.DisableLocking(),
-                _ => other,
-            };
-            app.MapDefaultControllerRoute().ForRoute("/Member/Register").RequireLock("{form:email}");
-        })).DisposeAsync());
+            if (setting is "metadata")
+                other.ForRoute("/signup").WithMetadata("anything");
+            else if (setting is "lock")
+                other.ForRoute("/signup").RequireLock("{form:email}");
+            else if (setting is "no lock")
+                other.DisableLocking();
 
-        (failure?.Message.Contains("the route \"/signup\" reaches the same handler") ?? false).ShouldBe(failsStartup, failure?.Message);
+            app.MapDefaultControllerRoute().ForRoute("/Member/Register").RequireLock("{form:email}");
+        }
     }
 
     [Fact]
@@ -111,7 +117,7 @@ public sealed class ForRouteTests
         });
         await using var held = await app.Locks.Mutex("login").AcquireAsync(TimeSpan.Zero);
 
-        (await app.Http.PostAsync("any/thing/at/all", null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await app.Http.PostAsync("any/thing/at/all", content: null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
     }
 
     [Fact]
@@ -134,8 +140,12 @@ public sealed class ForRouteTests
     {
         await using var app = await StartMembersAsync(app =>
         {
-            var chosen = (route is "/form" ? app.MapGet("/form", () => "form") : (IEndpointConventionBuilder)app.MapDefaultControllerRoute()).ForRoute(route);
-            _ = isKey ? chosen.RequireIdempotency(new IdempotencyPolicy { Key = "{form:id}" }) : chosen.RequireLock("{form:email|lower}");
+            IEndpointConventionBuilder endpoints = route is "/form" ? app.MapGet("/form", () => "form") : app.MapDefaultControllerRoute();
+            var selected = endpoints.ForRoute(route);
+            if (isKey)
+                selected.RequireIdempotency(new IdempotencyPolicy { Key = "{form:id}" });
+            else
+                selected.RequireLock("{form:email|lower}");
         });
 
         app.Logs.FromLibrary(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldStartWith($"ForRoute(\"{route}\") seems only to show a form");

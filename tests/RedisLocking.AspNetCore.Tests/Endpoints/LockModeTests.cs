@@ -20,12 +20,12 @@ public sealed class LockModeTests
         await using (await app.Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero))
         {
             (await app.Http.GetAsync("catalog")).StatusCode.ShouldBe(HttpStatusCode.OK);
-            (await app.Http.PutAsync("catalog", null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+            (await app.Http.PutAsync("catalog", content: null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
         }
 
         await using (await app.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero))
             (await app.Http.GetAsync("catalog")).StatusCode.ShouldBe(HttpStatusCode.Conflict);
-        (await app.Http.PutAsync("catalog", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
+        (await app.Http.PutAsync("catalog", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
     }
 
     [Fact]
@@ -33,13 +33,13 @@ public sealed class LockModeTests
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/mails", [Locked("smtp", Permits = 2)] () => ""));
         var first = await app.Locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero);
-        (await app.Http.PostAsync("mails", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
+        (await app.Http.PostAsync("mails", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
 
         await using var second = await app.Locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero);
-        (await app.Http.PostAsync("mails", null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await app.Http.PostAsync("mails", content: null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
 
         await first.DisposeAsync();
-        (await app.Http.PostAsync("mails", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
+        (await app.Http.PostAsync("mails", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
     }
 
     [Fact]

@@ -20,8 +20,8 @@ public sealed class LockedEndpointTests
             app.MapPost("/convention/{id}", () => "done").RequireLock("order:{id}");
         });
 
-        (await app.Http.PostAsync("attribute/7", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
-        (await app.Http.PostAsync("convention/7", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
+        (await app.Http.PostAsync("attribute/7", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
+        (await app.Http.PostAsync("convention/7", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
 
         app.Locks.Acquired.ShouldBe(["order:7", "order:7"]);
         app.Locks.Released.ShouldBe(2);
@@ -33,8 +33,8 @@ public sealed class LockedEndpointTests
         await using var app = await TestApp.StartAsync(app => app.MapPost("/orders/{id}", () => "done").RequireLock("order:{id}"));
         await using var held = await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero);
 
-        (await app.Http.PostAsync("orders/7", null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
-        (await app.Http.PostAsync("orders/8", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
+        (await app.Http.PostAsync("orders/7", content: null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await app.Http.PostAsync("orders/8", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
     }
 
     [Fact]
@@ -75,10 +75,10 @@ public sealed class LockedEndpointTests
         await using var app = await TestApp.StartAsync(app =>
             app.MapPost("/transfer/{from}/{to}", [Locked("account:{from}", "account:{to}")] (ILockLease lease) => lease.Name.Value));
 
-        (await app.Http.PostAsync("transfer/b/a", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
+        (await app.Http.PostAsync("transfer/b/a", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
         app.Locks.Acquired.ShouldBe(["account:b", "account:a"]);
 
-        (await app.Http.PostAsync("transfer/c/c", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
+        (await app.Http.PostAsync("transfer/c/c", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
         app.Locks.Acquired.Count.ShouldBe(3);
         app.Locks.Released.ShouldBe(3);
     }
@@ -90,7 +90,7 @@ public sealed class LockedEndpointTests
             app.MapPost("/transfer/{from}/{to}", [Locked("account:{from}", "account:{to}")] () => ""));
         await using var held = await app.Locks.Mutex("account:b").AcquireAsync(TimeSpan.Zero);
 
-        (await app.Http.PostAsync("transfer/a/b", null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await app.Http.PostAsync("transfer/a/b", content: null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
 
         (await app.Locks.IsHeldAsync("account:a")).ShouldBeFalse();
     }
@@ -127,9 +127,9 @@ public sealed class LockedEndpointTests
         await using var app = await TestApp.StartAsync(
             app => app.MapPost("/", [Locked("a", MinHoldMilliseconds = 3_600_000)] () => Results.StatusCode(status)));
 
-        ((int)(await app.Http.PostAsync("", null)).StatusCode).ShouldBe(status);
+        ((int)(await app.Http.PostAsync("", content: null)).StatusCode).ShouldBe(status);
 
-        (await app.Http.PostAsync("", null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await app.Http.PostAsync("", content: null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
         app.Locks.Released.ShouldBe(1);
     }
 
@@ -166,11 +166,11 @@ public sealed class LockedEndpointTests
                     }
                 });
                 pipeline.UseLocking();
-                pipeline.MapGet("/", string () => throw new InvalidOperationException("of the endpoint")).RequireLock("a");
+                pipeline.MapGet("/", string () => throw new InvalidOperationException("The endpoint failed.")).RequireLock("a");
             },
             services => services.AddLocking());
 
-        (await app.Http.GetStringAsync("")).ShouldBe("of the endpoint");
+        (await app.Http.GetStringAsync("")).ShouldBe("The endpoint failed.");
         app.Locks.Released.ShouldBe(1);
     }
 }

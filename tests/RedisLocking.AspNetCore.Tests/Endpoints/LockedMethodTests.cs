@@ -20,7 +20,7 @@ public sealed class LockedMethodTests
         });
 
         (await app.Http.GetStringAsync("accounts/7")).ShouldBe("free");
-        (await (await app.Http.PostAsync("accounts/7", null)).Content.ReadAsStringAsync()).ShouldBe("locked");
+        (await (await app.Http.PostAsync("accounts/7", content: null)).Content.ReadAsStringAsync()).ShouldBe("locked");
         (await (await app.Http.DeleteAsync("accounts/7")).Content.ReadAsStringAsync()).ShouldBe("locked");
     }
 
@@ -31,10 +31,10 @@ public sealed class LockedMethodTests
             app => app.MapMethods("/", ["PURGE", "GET"], () => "").RequireLock(new LockedAttribute("cache") { Methods = ["PURGE"] }));
         await using var held = await app.Locks.Mutex("cache").AcquireAsync(TimeSpan.Zero);
 
-        using var got = await app.Http.GetAsync("");
+        using var read = await app.Http.GetAsync("");
         using var purged = await app.Http.SendAsync(new HttpRequestMessage(new HttpMethod("PURGE"), ""));
 
-        (got.StatusCode, purged.StatusCode).ShouldBe((HttpStatusCode.OK, HttpStatusCode.Conflict));
+        (read.StatusCode, purged.StatusCode).ShouldBe((HttpStatusCode.OK, HttpStatusCode.Conflict));
     }
 
     [Theory]

@@ -10,13 +10,13 @@ namespace RedisLocking.AspNetCore.Tests.Endpoints;
 [Tier.Unit]
 public sealed class MissingMiddlewareTests
 {
-    public static TheoryData<string> Locked => ["minimal", "shelves/3", "hand-made"];
+    public static TheoryData<string> LockedPaths => ["minimal", "shelves/3", "hand-made"];
 
     [Theory]
-    [MemberData(nameof(Locked))]
+    [MemberData(nameof(LockedPaths))]
     public async Task Request_fails_with_instructions_if_UseLocking_is_missing(string path)
     {
-        await using var app = await TestApp.StartBareAsync(Map, Services);
+        await using var app = await TestApp.StartBareAsync(MapEndpoints, AddServices);
 
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => app.Http.GetAsync(path));
 
@@ -32,9 +32,9 @@ public sealed class MissingMiddlewareTests
             {
                 pipeline.UseLocking();
                 pipeline.UseRouting();
-                Map(pipeline);
+                MapEndpoints(pipeline);
             },
-            Services);
+            AddServices);
 
         (await Should.ThrowAsync<InvalidOperationException>(() => app.Http.GetAsync("minimal"))).Message.ShouldContain("after app.UseRouting()");
     }
@@ -42,7 +42,7 @@ public sealed class MissingMiddlewareTests
     [Fact]
     public async Task Endpoints_without_a_lock_need_no_middleware()
     {
-        await using var app = await TestApp.StartBareAsync(Map, Services);
+        await using var app = await TestApp.StartBareAsync(MapEndpoints, AddServices);
 
         (await app.Http.GetStringAsync("free")).ShouldBe("free");
         (await app.Http.GetStringAsync("shelves/3/free")).ShouldBe("free");
@@ -58,7 +58,7 @@ public sealed class MissingMiddlewareTests
                 pipeline.UseLocking();
                 pipeline.MapGet("/orders/{id}", (HttpContext context) => Describe((RouteEndpoint)context.GetEndpoint()!)).RequireLock("a").WithName("pay");
             },
-            Services);
+            AddServices);
 
         (await app.Http.GetStringAsync("orders/7")).ShouldBe("/orders/{id} pay HTTP: GET /orders/{id} => Describe");
 
@@ -83,13 +83,13 @@ public sealed class MissingMiddlewareTests
             })))
             .Message.ShouldContain("AddRedisLocks");
 
-    private static void Services(IServiceCollection services)
+    private static void AddServices(IServiceCollection services)
     {
         services.AddLocking();
         services.AddControllers().AddApplicationPart(typeof(ControllerTests).Assembly);
     }
 
-    private static void Map(WebApplication app)
+    private static void MapEndpoints(WebApplication app)
     {
         app.MapGet("/minimal", [Locked("a")] () => "ran");
         app.MapGet("/free", [Locked("a"), DisableLocking] () => "free");

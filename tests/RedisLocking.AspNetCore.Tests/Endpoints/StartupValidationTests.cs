@@ -38,23 +38,23 @@ public sealed class StartupValidationTests
 
     [Fact]
     public async Task Startup_fails_if_a_lock_has_no_template() =>
-        (await StartFailureAsync(new LockedAttribute())).ShouldContain("[Locked] has no name");
+        (await GetStartupErrorAsync(new LockedAttribute())).ShouldContain("[Locked] has no name");
 
     [Fact]
     public async Task Startup_fails_if_the_policy_is_unknown() =>
-        (await StartFailureAsync(new LockedAttribute("a") { Policy = "pateint" }))
+        (await GetStartupErrorAsync(new LockedAttribute("a") { Policy = "pateint" }))
             .ShouldContain("There is no lock policy 'pateint'. Use one of the registered policies ('patient')");
 
     [Fact]
     public async Task Startup_fails_if_the_TTL_is_out_of_range() =>
-        (await StartFailureAsync(new LockedAttribute("a") { TtlMilliseconds = 5 })).ShouldContain("TtlMilliseconds of [Locked] must be between 100");
+        (await GetStartupErrorAsync(new LockedAttribute("a") { TtlMilliseconds = 5 })).ShouldContain("TtlMilliseconds of [Locked] must be between 100");
 
     [Fact]
     public async Task Startup_fails_if_Permits_is_out_of_range_or_combined_with_Mode()
     {
-        (await StartFailureAsync(new LockedAttribute("a") { Permits = -1 })).ShouldContain("Permits of [Locked] must be 1 to 1,000,000");
-        (await StartFailureAsync(new LockedAttribute("a") { Permits = 1_000_001 })).ShouldContain("it is 1000001");
-        (await StartFailureAsync(new LockedAttribute("a") { Mode = LockMode.Write, Permits = 5 }))
+        (await GetStartupErrorAsync(new LockedAttribute("a") { Permits = -1 })).ShouldContain("Permits of [Locked] must be 1 to 1,000,000");
+        (await GetStartupErrorAsync(new LockedAttribute("a") { Permits = 1_000_001 })).ShouldContain("it is 1000001");
+        (await GetStartupErrorAsync(new LockedAttribute("a") { Mode = LockMode.Write, Permits = 5 }))
             .ShouldContain("Mode (Write) and Permits (5) exclude each other");
     }
 
@@ -86,9 +86,9 @@ public sealed class StartupValidationTests
     {
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(
             app => app.MapControllers(),
-            services: services => OneController.Add<WrongController>(services)));
+            services: services => OneController.Add<InvalidLockController>(services)));
 
-        failure.Message.ShouldContain($"The endpoint '{typeof(WrongController).FullName}.Get");
+        failure.Message.ShouldContain($"The endpoint '{typeof(InvalidLockController).FullName}.Get");
         failure.Message.ShouldContain("has no parameter of that name");
     }
 
@@ -128,12 +128,12 @@ public sealed class StartupValidationTests
         (await Should.ThrowAsync<OptionsValidationException>(() => TestApp.StartAsync(_ => { }, o => o.MaxBodyBytes = 0)))
             .Message.ShouldContain("LockingOptions.MaxBodyBytes must be between 1 byte and 1 GB");
 
-    private static async Task<string> StartFailureAsync(LockedAttribute locked) =>
+    private static async Task<string> GetStartupErrorAsync(LockedAttribute locked) =>
         (await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(
             app => app.MapGet("/", () => "").RequireLock(locked), locking => locking.AddPolicy("patient", new LockPolicy())))).Message;
 
     [Route("wrong")]
-    internal sealed class WrongController : ControllerBase
+    internal sealed class InvalidLockController : ControllerBase
     {
         [HttpGet]
         [Locked("{route:id}")]

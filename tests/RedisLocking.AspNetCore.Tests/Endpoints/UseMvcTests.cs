@@ -28,8 +28,8 @@ public sealed class UseMvcTests
         await using var app = await StartAsync<ShopController>(withMiddleware: withMiddleware);
         await using var held = await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero);
 
-        await (await app.Http.PostAsync("shop/pay/07", null)).ProblemAsync(HttpStatusCode.Conflict);
-        (await app.Http.PostAsync("shop/pay/8", null).TextAsync()).ShouldBe("order:8 /shop/Order");
+        await (await app.Http.PostAsync("shop/pay/07", content: null)).ProblemAsync(HttpStatusCode.Conflict);
+        (await app.Http.PostAsync("shop/pay/8", content: null).TextAsync()).ShouldBe("order:8 /shop/Order");
         app.Logs.FromLibrary(LogLevel.Information).ShouldBeEmpty();
     }
 
@@ -85,7 +85,7 @@ public sealed class UseMvcTests
         changes.Raise();
 
         actions.ActionDescriptors.Version.ShouldBeGreaterThan(before);
-        (await app.Http.PostAsync("shop/pay/8", null).TextAsync()).ShouldStartWith("order:8");
+        (await app.Http.PostAsync("shop/pay/8", content: null).TextAsync()).ShouldStartWith("order:8");
     }
 
     [Fact]
@@ -101,7 +101,10 @@ public sealed class UseMvcTests
             }).AddMvcOptions(options => options.EnableEndpointRouting = false));
         var form = await BrowserForm.OpenAsync(app, "join");
 
-        ((await form.SendAsync("ann")).IsReplay(), (await form.SendAsync("ann")).IsReplay()).ShouldBe((false, true));
+        var first = await form.SendAsync("ann");
+        var duplicate = await form.SendAsync("ann");
+
+        (first.IsReplay(), duplicate.IsReplay()).ShouldBe((false, true));
     }
 
     [Fact]
@@ -109,7 +112,7 @@ public sealed class UseMvcTests
     {
         await using var app = await StartAsync<ShopController>(app => app.MapDefaultControllerRoute().RequireLock("other"));
 
-        await app.Http.PostAsync("shop/pay/7", null).TextAsync();
+        await app.Http.PostAsync("shop/pay/7", content: null).TextAsync();
 
         app.Locks.Acquired.ShouldBe(["other"]);
     }
@@ -117,11 +120,11 @@ public sealed class UseMvcTests
     [Fact]
     public async Task Invalid_UseMvc_action_is_logged_at_startup_and_does_not_run()
     {
-        await using var app = await StartAsync<WrongController>();
+        await using var app = await StartAsync<InvalidController>();
 
-        app.Logs.FromLibrary(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldContain("WrongController.Pay");
-        (await app.Http.PostAsync("wrong/pay", null).StatusAsync()).ShouldBe(500);
-        (await app.Http.PostAsync("wrong/show", null).TextAsync()).ShouldBe("shown");
+        app.Logs.FromLibrary(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldContain("InvalidController.Pay");
+        (await app.Http.PostAsync("invalid/pay", content: null).StatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("invalid/show", content: null).TextAsync()).ShouldBe("shown");
     }
 
     private static Task<TestApp> StartAsync<TController>(Action<WebApplication>? map = null, bool withMiddleware = false) =>
@@ -142,7 +145,7 @@ public sealed class UseMvcTests
         public Task Order() => HttpContext.RequestServices.GetRequiredService<RecordedDatabase>().StepAsync("write");
     }
 
-    public sealed class WrongController : ControllerBase
+    public sealed class InvalidController : ControllerBase
     {
         [Locked("order", Policy = "unknown")]
         public IActionResult Pay() => Ok();

@@ -10,12 +10,12 @@ public sealed class InMemoryFencingTokenStoreTests
     {
         var store = new InMemoryFencingTokenStore(capacity: 4);
         for (var token = 10; token <= 50; token += 10)
-            (await TryAsync(store, $"r{token}", token)).ShouldBeTrue();
+            (await TryAdvanceAsync(store, $"r{token}", token)).ShouldBeTrue();
 
-        (await TryAsync(store, "r10", 9)).ShouldBeFalse();
-        (await TryAsync(store, "r10", 31)).ShouldBeTrue();
-        (await TryAsync(store, "r50", 49)).ShouldBeFalse();
-        (await TryAsync(store, "r50", 50)).ShouldBeTrue();
+        (await TryAdvanceAsync(store, "r10", 9)).ShouldBeFalse();
+        (await TryAdvanceAsync(store, "r10", 31)).ShouldBeTrue();
+        (await TryAdvanceAsync(store, "r50", 49)).ShouldBeFalse();
+        (await TryAdvanceAsync(store, "r50", 50)).ShouldBeTrue();
     }
 
     [Fact]
@@ -25,13 +25,13 @@ public sealed class InMemoryFencingTokenStoreTests
         await Task.WhenAll(Enumerable.Range(0, 8).Select(worker => Task.Run(async () =>
         {
             for (var token = 1 + worker; token <= 8_000; token += 8)
-                await TryAsync(store, "a", token);
+                await TryAdvanceAsync(store, "a", token);
         })));
 
-        (await TryAsync(store, "a", 7_999)).ShouldBeFalse();
-        (await TryAsync(store, "a", 8_000)).ShouldBeTrue();
+        (await TryAdvanceAsync(store, "a", 7_999)).ShouldBeFalse();
+        (await TryAdvanceAsync(store, "a", 8_000)).ShouldBeTrue();
     }
 
-    private static async Task<bool> TryAsync(InMemoryFencingTokenStore store, string resource, long token) =>
+    private static async Task<bool> TryAdvanceAsync(InMemoryFencingTokenStore store, string resource, long token) =>
         await store.TryAdvanceAsync(resource, new FencingToken(token), CancellationToken.None);
 }

@@ -118,14 +118,20 @@ public sealed class GrpcTests
     [Theory]
     [InlineData("class")]
     [InlineData("method")]
-    public async Task Grpc_service_lock_overrides_DisableLocking_on_its_base(string place)
+    public async Task Grpc_service_lock_overrides_DisableLocking_on_its_base(string target)
     {
-        await using var app = await StartAsync(app => _ = place == "class" ? app.MapGrpcService<LockedClass>() : app.MapGrpcService<LockedMethod>());
+        await using var app = await StartAsync(app =>
+        {
+            if (target == "class")
+                app.MapGrpcService<LockedClass>();
+            else
+                app.MapGrpcService<LockedMethod>();
+        });
         using var channel = Connect(app);
 
         await new Stock.StockClient(channel).TakeAsync(Apples);
 
-        app.Locks.Acquired.ShouldBe([place]);
+        app.Locks.Acquired.ShouldBe([target]);
     }
 
     private static Task<TestApp> StartAsync(string template = "stock") => StartAsync(app => app.MapGrpcService<StockService>().RequireLock(template));
@@ -147,21 +153,21 @@ public sealed class GrpcTests
     });
 
     [DisableLocking]
-    private class FreeClass : Stock.StockBase
+    private class UnlockedClass : Stock.StockBase
     {
         public override Task<Item> Take(Item request, ServerCallContext context) => Task.FromResult(request);
     }
 
     [Locked("class")]
-    private sealed class LockedClass : FreeClass;
+    private sealed class LockedClass : UnlockedClass;
 
-    private class FreeMethod : Stock.StockBase
+    private class UnlockedMethod : Stock.StockBase
     {
         [DisableLocking]
         public override Task<Item> Take(Item request, ServerCallContext context) => Task.FromResult(request);
     }
 
-    private sealed class LockedMethod : FreeMethod
+    private sealed class LockedMethod : UnlockedMethod
     {
         [Locked("method")]
         public override Task<Item> Take(Item request, ServerCallContext context) => Task.FromResult(request);

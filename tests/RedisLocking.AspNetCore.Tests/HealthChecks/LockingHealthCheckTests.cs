@@ -44,10 +44,10 @@ public sealed class LockingHealthCheckTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Health_check_reports_unhealthy_if_the_store_is_unavailable(bool acquiring)
+    public async Task Health_check_reports_unhealthy_if_the_store_is_unavailable(bool failsOnAcquire)
     {
-        _locks.IsDown = acquiring;
-        _locks.ReleaseFails = !acquiring;
+        _locks.IsDown = failsOnAcquire;
+        _locks.ReleaseFails = !failsOnAcquire;
 
         var entry = await CheckAsync();
 
@@ -61,7 +61,7 @@ public sealed class LockingHealthCheckTests : IDisposable
     {
         _locks.IsDown = true;
 
-        var report = await ReportAsync(checks => checks.AddLocking("locks", failureStatus: HealthStatus.Degraded, tags: ["ready"]));
+        var report = await GetReportAsync(checks => checks.AddLocking("locks", failureStatus: HealthStatus.Degraded, tags: ["ready"]));
 
         report.Entries.Keys.ShouldBe(["locks"]);
         report.Entries["locks"].Status.ShouldBe(HealthStatus.Degraded);
@@ -82,9 +82,9 @@ public sealed class LockingHealthCheckTests : IDisposable
     }
 
     private async Task<HealthReportEntry> CheckAsync(Action<IHealthChecksBuilder>? add = null) =>
-        (await ReportAsync(add ?? (checks => checks.AddLocking()))).Entries.ShouldHaveSingleItem().Value;
+        (await GetReportAsync(add ?? (checks => checks.AddLocking()))).Entries.ShouldHaveSingleItem().Value;
 
-    private async Task<HealthReport> ReportAsync(Action<IHealthChecksBuilder> add)
+    private async Task<HealthReport> GetReportAsync(Action<IHealthChecksBuilder> add)
     {
         var services = new ServiceCollection().AddLogging().AddSingleton<ILockProvider>(_locks).AddSingleton<TimeProvider>(_time);
         add(services.AddHealthChecks());

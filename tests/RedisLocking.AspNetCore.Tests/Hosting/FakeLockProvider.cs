@@ -6,37 +6,36 @@ namespace RedisLocking.AspNetCore.Tests.Hosting;
 internal sealed class FakeLockProvider : ILockProvider, IDisposable
 {
     private readonly InMemoryLockProvider _locks = new();
-
-    /// <summary>The idempotency store, which isn't affected by <see cref="IsDown"/>.</summary>
-    public IAnswerStore ResponseStore => _locks.Answers;
-
-    /// <summary>The names of all acquired locks, in order.</summary>
-    public ConcurrentQueue<string> Acquired { get; } = new();
-
-    /// <summary>The wait time and the options of each acquire attempt.</summary>
-    public ConcurrentQueue<(TimeSpan Wait, LeaseOptions? Options)> Attempts { get; } = new();
-
-    /// <summary>The number of released locks.</summary>
-    public int Released => _released;
-
-    /// <summary>Whether acquire attempts throw <see cref="LockUnavailableException"/>.</summary>
-    public bool IsDown { get; set; }
-
-    /// <summary>Whether an acquisition completes asynchronously, as it does with Redis.</summary>
-    public bool AcquiresAsynchronously { get; set; }
-
-    /// <summary>Whether a release throws <see cref="LockUnavailableException"/>.</summary>
-    public bool ReleaseFails { get; set; }
-
-    /// <summary>The task that each release waits for.</summary>
-    public Task ReleaseGate { get; set; } = Task.CompletedTask;
-
-    /// <summary>Completes when the first release starts.</summary>
-    public Task ReleaseStarted => _releaseStarted.Task;
-
     private readonly TaskCompletionSource _releaseStarted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<string, FakeLease> _held = new();
     private int _released;
+
+    /// <summary>Gets the idempotency store, which isn't affected by <see cref="IsDown"/>.</summary>
+    public IAnswerStore ResponseStore => _locks.Answers;
+
+    /// <summary>Gets the names of all acquired locks, in order.</summary>
+    public ConcurrentQueue<string> Acquired { get; } = new();
+
+    /// <summary>Gets the wait time and the options of each acquire attempt.</summary>
+    public ConcurrentQueue<(TimeSpan Wait, LeaseOptions? Options)> Attempts { get; } = new();
+
+    /// <summary>Gets the number of released locks.</summary>
+    public int Released => _released;
+
+    /// <summary>Gets or sets a value indicating whether acquire attempts throw <see cref="LockUnavailableException"/>.</summary>
+    public bool IsDown { get; set; }
+
+    /// <summary>Gets or sets a value indicating whether an acquisition completes asynchronously, as it does with Redis.</summary>
+    public bool AcquiresAsynchronously { get; set; }
+
+    /// <summary>Gets or sets a value indicating whether a release throws <see cref="LockUnavailableException"/>.</summary>
+    public bool ReleaseFails { get; set; }
+
+    /// <summary>Gets or sets the task that each release waits for.</summary>
+    public Task ReleaseGate { get; set; } = Task.CompletedTask;
+
+    /// <summary>Gets a task that completes when the first release starts.</summary>
+    public Task ReleaseStarted => _releaseStarted.Task;
 
     public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => new FakeLock(this, _locks.Mutex(name, options), options);
 
@@ -80,7 +79,8 @@ internal sealed class FakeLockProvider : ILockProvider, IDisposable
                 await Task.Yield();
             if (owner.IsDown)
                 throw new LockUnavailableException(Name, $"The store of '{Name}' is down.");
-            return await inner.TryAcquireAsync(wait, cancellationToken) is { } lease ? RecordAcquisition(lease) : null;
+            var lease = await inner.TryAcquireAsync(wait, cancellationToken);
+            return lease is null ? null : RecordAcquisition(lease);
         }
 
         public async ValueTask<ILockLease> AcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) =>
@@ -90,7 +90,9 @@ internal sealed class FakeLockProvider : ILockProvider, IDisposable
         {
             foreach (var part in lease.Parts.DefaultIfEmpty(lease))
                 owner.Acquired.Enqueue(part.Name.Value);
-            return owner._held[Name.Value] = new FakeLease(owner, lease);
+            var fakeLease = new FakeLease(owner, lease);
+            owner._held[Name.Value] = fakeLease;
+            return fakeLease;
         }
     }
 
@@ -123,9 +125,10 @@ internal sealed class FakeLockProvider : ILockProvider, IDisposable
             await owner.ReleaseGate;
             Interlocked.Add(ref owner._released, Math.Max(1, Parts.Count));
             await inner.ReleaseAsync();
-            return owner.ReleaseFails
-                ? throw new LockUnavailableException(Name, $"The release of '{Name}' timed out.")
-                : !_lost.IsCancellationRequested;
+            if (owner.ReleaseFails)
+                throw new LockUnavailableException(Name, $"The release of '{Name}' timed out.");
+
+            return !_lost.IsCancellationRequested;
         }
 
         public async ValueTask DisposeAsync() => await ReleaseAsync();

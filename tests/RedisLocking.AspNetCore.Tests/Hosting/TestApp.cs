@@ -28,7 +28,7 @@ internal sealed class TestApp : IAsyncDisposable
 
     public IServiceProvider Services => _app.Services;
 
-    /// <summary>The address that Kestrel listens on.</summary>
+    /// <summary>Gets the address that Kestrel listens on.</summary>
     public Uri Address => new(_app.Urls.Single());
 
     /// <summary>Starts an application that calls <c>UseLocking</c> and then maps the endpoints.</summary>

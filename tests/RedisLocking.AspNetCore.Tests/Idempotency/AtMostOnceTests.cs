@@ -11,7 +11,7 @@ namespace RedisLocking.AspNetCore.Tests.Idempotency;
 [Tier.Unit]
 public sealed class AtMostOnceTests
 {
-    private static readonly IdempotencyPolicy Once = new() { AtMostOnce = true };
+    private static readonly IdempotencyPolicy AtMostOncePolicy = new() { AtMostOnce = true };
 
     private int _runs;
 
@@ -22,7 +22,7 @@ public sealed class AtMostOnceTests
     [InlineData(502)]
     public async Task AtMostOnce_replays_responses_with_any_status_code(int status)
     {
-        await using var app = await StartAsync(() => Results.Text($"Run {++_runs}", statusCode: status));
+        await using var app = await StartAsync(() => Results.Text(RecordRun(), statusCode: status));
 
         (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(status);
         using var replay = await app.Http.PostAsync("", ["a"]);
@@ -33,7 +33,7 @@ public sealed class AtMostOnceTests
     [Fact]
     public async Task AtMostOnce_returns_410_after_the_handler_throws()
     {
-        await using var app = await StartAsync(string () => throw new FormatException($"Run {++_runs}"));
+        await using var app = await StartAsync(string () => throw new FormatException(RecordRun()));
         await Should.ThrowAsync<FormatException>(() => app.Http.PostAsync("", ["a"]));
 
         using var again = await app.Http.PostAsync("", ["a"]);
@@ -69,7 +69,7 @@ public sealed class AtMostOnceTests
     [Fact]
     public async Task AtMostOnce_key_remains_usable_after_an_endpoint_lock_conflict()
     {
-        await using var app = await StartAsync([Locked("order")] () => $"Run {++_runs}");
+        await using var app = await StartAsync([Locked("order")] () => RecordRun());
         await using (await app.Locks.Mutex("order").AcquireAsync(TimeSpan.Zero))
             (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(409);
 
@@ -82,7 +82,8 @@ public sealed class AtMostOnceTests
     public async Task AtMostOnce_handler_does_not_run_if_its_start_cannot_be_recorded(bool isOutage)
     {
         using var locks = new InMemoryLockProvider();
-        await using var app = await StartAsync(() => ++_runs, services => services.AddSingleton<IAnswerStore>(new FailingResponseStore(locks.Answers, isOutage)));
+        await using var app = await StartAsync(
+            () => ++_runs, services => services.AddSingleton<IAnswerStore>(new FailingResponseStore(locks.Answers, isOutage)));
 
         (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(503);
 
@@ -105,8 +106,11 @@ public sealed class AtMostOnceTests
     [Fact]
     public async Task Startup_fails_when_AtMostOnce_is_combined_with_WhenUnavailable_Proceed() =>
         (await Should.ThrowAsync<InvalidOperationException>(() => IdempotentApp.StartAsync(
-            app => app.MapPost("/", () => "").RequireIdempotency(Once with { WhenUnavailable = WhenUnavailable.Proceed })))).Message.ShouldContain("Remove one of them");
+            app => app.MapPost("/", () => "").RequireIdempotency(AtMostOncePolicy with { WhenUnavailable = WhenUnavailable.Proceed }))))
+                .Message.ShouldContain("Remove one of them");
+
+    private string RecordRun() => $"Run {++_runs}";
 
     private static Task<TestApp> StartAsync(Delegate handler, Action<IServiceCollection>? services = null) =>
-        IdempotentApp.StartAsync(app => app.MapPost("/", handler).RequireIdempotency(Once), services: services);
+        IdempotentApp.StartAsync(app => app.MapPost("/", handler).RequireIdempotency(AtMostOncePolicy), services: services);
 }

@@ -14,6 +14,7 @@ public sealed class DuplicateRequestTests
 {
     private readonly TaskCompletionSource _gate = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _secondResponded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ManualTime _time = new();
     private int _runs;
 
@@ -80,7 +81,7 @@ public sealed class DuplicateRequestTests
         using var outdated = await first;
         await outdated.ProblemAsync(HttpStatusCode.ServiceUnavailable);
         (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 2");
-        app.Logs.Lines.ShouldContain(line => line.Id == 10 && line.Text.Contains("lost its lock", StringComparison.Ordinal));
+        app.Logs.Lines.ShouldContain(line => line.Id == LogEventIds.ResponseOutdated && line.Text.Contains("lost its lock", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -105,11 +106,11 @@ public sealed class DuplicateRequestTests
     [Fact]
     public async Task Request_continues_and_its_response_is_stored_after_the_client_disconnects()
     {
-        CancellationToken seen = default;
+        CancellationToken handlerToken = default;
         await using var app = await IdempotentApp.StartAsync(
             app => app.MapPost("/", async (HttpContext context, CancellationToken cancellationToken) =>
             {
-                seen = cancellationToken;
+                handlerToken = cancellationToken;
                 _started.TrySetResult();
                 await _gate.Task;
                 return $"Run {++_runs}";
@@ -122,7 +123,7 @@ public sealed class DuplicateRequestTests
         await disconnect.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => first.WithTestTimeout());
         var second = app.Http.PostAsync("", ["a"]).TextAsync();
-        seen.IsCancellationRequested.ShouldBeFalse();
+        handlerToken.IsCancellationRequested.ShouldBeFalse();
         _gate.SetResult();
 
         (await second.WithTestTimeout()).ShouldBe("Run 1");
@@ -132,8 +133,14 @@ public sealed class DuplicateRequestTests
     [Fact]
     public async Task Retry_runs_the_handler_again_after_an_exception()
     {
-        await using var app = await IdempotentApp.StartAsync(app =>
-            app.MapPost("/", () => ++_runs == 1 ? throw new InvalidOperationException("The first run fails.") : $"Run {_runs}").RequireIdempotency());
+        await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", () =>
+        {
+            _runs++;
+            if (_runs == 1)
+                throw new InvalidOperationException("The first run fails.");
+
+            return $"Run {_runs}";
+        }).RequireIdempotency());
 
         await Should.ThrowAsync<InvalidOperationException>(() => app.Http.PostAsync("", ["a"]));
 
@@ -154,8 +161,6 @@ public sealed class DuplicateRequestTests
 
         (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 2");
     }
-
-    private readonly TaskCompletionSource _secondResponded = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private Task<TestApp> StartAsync(IdempotencyPolicy policy) => IdempotentApp.StartAsync(
         app => app.MapPost("/", RunAsync).RequireIdempotency(policy),

@@ -63,7 +63,8 @@ public sealed class EarlyRejectionTests
         await using var app = await IdempotentApp.StartAsync(
             app =>
             {
-                app.Use((context, next) => context.Request.Path == "/middleware" && !HasTenant(context) ? Results.StatusCode(403).ExecuteAsync(context) : next(context));
+                app.Use((context, next) =>
+                    context.Request.Path == "/middleware" && !HasTenant(context) ? Results.StatusCode(403).ExecuteAsync(context) : next(context));
                 var group = app.MapGroup("").RequireIdempotency();
                 group.MapControllers();
                 group.MapPost("/middleware", () => "ada");
@@ -79,21 +80,22 @@ public sealed class EarlyRejectionTests
             },
             services: services => services.AddControllers().AddApplicationPart(typeof(FormsController).Assembly));
 
-        (await app.Http.PostWithAsync(path, null).StatusAsync()).ShouldBe(status);
-        (await app.Http.PostWithAsync(path, null, "Tenant: ada").TextAsync()).ShouldBe("ada");
+        (await app.Http.PostWithAsync(path, content: null).StatusAsync()).ShouldBe(status);
+        (await app.Http.PostWithAsync(path, content: null, "Tenant: ada").TextAsync()).ShouldBe("ada");
 
         static bool HasTenant(HttpContext context) => context.Request.Headers.ContainsKey("Tenant");
     }
 
     [Theory]
     [InlineData("handler")]
-    [InlineData("forms/refuse")]
+    [InlineData("forms/reject")]
     [InlineData("middleware")]
     [InlineData("redirect")]
     [InlineData("not-routed")]
     public async Task Handler_rejections_and_successful_middleware_responses_are_stored(string path)
     {
-        var manualEndpoint = new Endpoint(context => Results.NotFound().ExecuteAsync(context), new EndpointMetadataCollection(new IdempotentAttribute()), "by hand");
+        var manualEndpoint = new Endpoint(
+            context => Results.NotFound().ExecuteAsync(context), new EndpointMetadataCollection(new IdempotentAttribute()), "by hand");
         await using var app = await TestApp.StartBareAsync(
             app =>
             {
@@ -104,7 +106,8 @@ public sealed class EarlyRejectionTests
                 });
                 app.UseIdempotency();
                 app.Use((context, next) => context.Request.Path == "/middleware" ? context.Response.WriteAsync($"Run {++_runs}") : next(context));
-                app.MapPost("/handler", ([FromHeader(Name = IdempotentApp.Header)] string key, [FromHeader] string? optional) => Results.BadRequest()).RequireIdempotency();
+                app.MapPost("/handler", ([FromHeader(Name = IdempotentApp.Header)] string key, [FromHeader] string? optional) => Results.BadRequest())
+                    .RequireIdempotency();
                 app.Use((context, next) => context.Request.Path == "/redirect" ? Results.Redirect("/done").ExecuteAsync(context) : next(context));
                 app.MapPost("/middleware", () => "").RequireIdempotency();
                 app.MapPost("/redirect", () => "").RequireIdempotency();
@@ -112,8 +115,8 @@ public sealed class EarlyRejectionTests
             },
             services => services.AddIdempotency().AddControllers().AddApplicationPart(typeof(FormsController).Assembly));
 
-        using var first = await app.Http.PostWithAsync(path, null);
-        using var second = await app.Http.PostWithAsync(path, null);
+        using var first = await app.Http.PostWithAsync(path, content: null);
+        using var second = await app.Http.PostWithAsync(path, content: null);
 
         (second.StatusCode, second.IsReplay()).ShouldBe((first.StatusCode, true));
     }
@@ -131,8 +134,8 @@ public sealed class EarlyRejectionTests
             },
             services => services.AddEndpointLocking());
 
-        (await app.Http.PostWithAsync("", null).StatusAsync()).ShouldBe(400);
-        (await app.Http.PostWithAsync("", null, "Tenant: ada").StatusAsync()).ShouldBe(404);
+        (await app.Http.PostWithAsync("", content: null).StatusAsync()).ShouldBe(400);
+        (await app.Http.PostWithAsync("", content: null, "Tenant: ada").StatusAsync()).ShouldBe(404);
     }
 }
 
@@ -147,6 +150,6 @@ public sealed class FormsController : ControllerBase
     [HttpPost("tenant")]
     public IActionResult Show([FromHeader] string tenant) => Ok(tenant);
 
-    [HttpPost("refuse")]
-    public IActionResult Refuse() => BadRequest();
+    [HttpPost("reject")]
+    public IActionResult Reject() => BadRequest();
 }

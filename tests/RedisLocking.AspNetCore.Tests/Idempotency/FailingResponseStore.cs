@@ -3,7 +3,8 @@ namespace RedisLocking.AspNetCore.Tests.Idempotency;
 /// <summary>An idempotency store that records the start of a request, but then fails or rejects the response as superseded.</summary>
 internal sealed class FailingResponseStore(IAnswerStore inner, bool isOutage) : IAnswerStore
 {
-    public ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default) =>
+    public ValueTask<AnswerRecord> BeginAsync(
+        LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default) =>
         inner.BeginAsync(name, token, request, keepFor, cancellationToken);
 
     public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default) => inner.FindAsync(name, cancellationToken);

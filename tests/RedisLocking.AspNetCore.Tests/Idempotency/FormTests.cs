@@ -51,12 +51,14 @@ public sealed class FormTests
             },
             services => services.AddIdempotency());
 
-        (await Should.ThrowAsync<InvalidOperationException>(() => SendAsync(app, "ada"))).Message.ShouldContain("Call app.UseIdempotency() before app.UseAntiforgery()");
+        (await Should.ThrowAsync<InvalidOperationException>(() => SendAsync(app, "ada")))
+            .Message.ShouldContain("Call app.UseIdempotency() before app.UseAntiforgery()");
     }
 
     private static Task<HttpResponseMessage> SendAsync(TestApp app, string name, string token = "wrong", string cookie = "no=token")
     {
-        var request = new HttpRequestMessage(HttpMethod.Post, "") { Content = new FormUrlEncodedContent([new("name", name), new("__RequestVerificationToken", token)]) };
+        var form = new FormUrlEncodedContent([new("name", name), new("__RequestVerificationToken", token)]);
+        var request = new HttpRequestMessage(HttpMethod.Post, "") { Content = form };
         request.Headers.Add(IdempotentApp.Header, "a");
         request.Headers.Add("Cookie", cookie);
         return app.Http.SendAsync(request);

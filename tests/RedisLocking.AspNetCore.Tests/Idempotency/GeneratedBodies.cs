@@ -7,15 +7,20 @@ internal static class GeneratedBodies
 {
     public const string TokenField = "token";
 
+    private const int Seed = 82;
+    private const int SmallBodyCount = 200;
+    private const int LargeBodyCount = 2;
+    private const int LargeBodySize = 1_100_000;
+
     private static readonly int[] BlockSizes = [0, 0, 0, 0, 4096, 65_536, 131_072];
 
     /// <summary>Returns many small bodies, of which half are damaged, and then two that need a temporary file.</summary>
     public static IEnumerable<(string ContentType, byte[] Body)> Create(string kind)
     {
-        var random = new Random(82);
-        for (var index = 0; index < 202; index++)
+        var random = new Random(Seed);
+        for (var index = 0; index < SmallBodyCount + LargeBodyCount; index++)
         {
-            var size = index < 200 ? Math.Max(0, random.GetItems(BlockSizes, 1)[0] + random.Next(-250, 50)) : 1_100_000;
+            var size = index < SmallBodyCount ? Math.Max(0, random.GetItems(BlockSizes, 1)[0] + random.Next(-250, 50)) : LargeBodySize;
             var (contentType, text) = Create(kind, random, size);
             var body = Encoding.UTF8.GetBytes(text);
             yield return (contentType, index % 2 == 0 ? body : Damage(body, random));
@@ -32,11 +37,14 @@ internal static class GeneratedBodies
             "json" => ("application/json", $$"""{{(size % 3 == 0 ? "\uFEFF" : "")}}{ "z": "{{filler}}", "$type": "Zo\u00eb\n", "a": [1.0, null, "é", ""] }"""),
             "form" => ("application/x-www-form-urlencoded", $"z={filler}&{TokenField}=1&a=%C3%BC+é"),
             _ => ($"multipart/form-data; boundary={boundary}", string.Concat(
-                Section(boundary, "file", filler), Section(boundary, TokenField, "1"), Section(boundary, "empty", ""), $"--{boundary}--\r\n")),
+                FormatSection(boundary, "file", filler),
+                FormatSection(boundary, TokenField, "1"),
+                FormatSection(boundary, "empty", ""),
+                $"--{boundary}--\r\n")),
         };
     }
 
-    private static string Section(string boundary, string name, string value) =>
+    private static string FormatSection(string boundary, string name, string value) =>
         $"--{boundary}\r\nContent-Disposition: form-data; name={name}\r\n\r\n{value}\r\n";
 
     // Damage the start or the end of the body, because that's where its syntax is.

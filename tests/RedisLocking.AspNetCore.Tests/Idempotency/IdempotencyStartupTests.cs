@@ -37,7 +37,12 @@ public sealed class IdempotencyStartupTests
             pipeline =>
             {
                 foreach (var middleware in order.Split(' ', StringSplitOptions.RemoveEmptyEntries))
-                    _ = middleware == "locking" ? pipeline.UseLocking() : pipeline.UseIdempotency();
+                {
+                    if (middleware == "locking")
+                        pipeline.UseLocking();
+                    else
+                        pipeline.UseIdempotency();
+                }
                 pipeline.MapPost("/orders", () => "done").RequireLock("order").RequireIdempotency();
             },
             services => services.AddEndpointLocking());
@@ -56,7 +61,8 @@ public sealed class IdempotencyStartupTests
     [Fact]
     public async Task Startup_fails_when_an_idempotency_policy_name_is_added_twice() =>
         (await Should.ThrowAsync<ArgumentException>(() => IdempotentApp.StartAsync(
-            _ => { }, options => options.AddPolicy("a", new IdempotencyPolicy()).AddPolicy("a", new IdempotencyPolicy())))).Message.ShouldContain("'a' already exists");
+            _ => { }, options => options.AddPolicy("a", new IdempotencyPolicy()).AddPolicy("a", new IdempotencyPolicy()))))
+                .Message.ShouldContain("'a' already exists");
 
     [Fact]
     public void Invalid_idempotency_policy_value_throws_with_the_valid_range()
@@ -101,7 +107,8 @@ public sealed class IdempotencyStartupTests
     [Fact]
     public async Task Startup_fails_when_a_page_handler_method_is_idempotent()
     {
-        var failure = await Should.ThrowAsync<InvalidOperationException>(() => IdempotentApp.StartAsync(app => app.MapRazorPages(), services: OnlyPages.Add("/Wrong/Repeated")));
+        var failure = await Should.ThrowAsync<InvalidOperationException>(
+            () => IdempotentApp.StartAsync(app => app.MapRazorPages(), services: OnlyPages.Add("/Wrong/Repeated")));
 
         failure.Message.ShouldContain("The handler RepeatedModel.OnPost of the page '/Wrong/Repeated' cannot be [Idempotent] individually");
         failure.Message.ShouldContain("Put [Idempotent] on the page model");

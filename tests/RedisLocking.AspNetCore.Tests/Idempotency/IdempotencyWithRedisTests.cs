@@ -11,6 +11,9 @@ namespace RedisLocking.AspNetCore.Tests.Idempotency;
 [Tier.Redis]
 public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
 {
+    // The name of a record ends with a hash of this many hexadecimal digits.
+    private const int RecordHashLength = 32;
+
     private readonly string _prefix = $"t{Guid.NewGuid():N}";
     private readonly ConcurrentDictionary<int, int> _runs = new();
 
@@ -19,8 +22,14 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
     {
         // A call that is resent has the same trailing arguments, whether or not it includes the script text.
         var calls = new ConcurrentDictionary<string, bool>();
-        await using var network = TcpProxy.StartObserved(redis.Server.Port, request => Task.FromResult(
-            request.IndexOf("}:answer", StringComparison.Ordinal) is >= 0 and var record && calls.TryAdd(request[(record - 32)..], true)));
+        await using var network = TcpProxy.StartObserved(redis.Server.Port, request =>
+        {
+            var hashEnd = request.IndexOf("}:answer", StringComparison.Ordinal);
+            if (hashEnd >= 0)
+                calls.TryAdd(request[(hashEnd - RecordHashLength)..], true);
+
+            return Task.CompletedTask;
+        });
         await using var app = await StartAsync(network.Endpoint);
         await using var other = await StartAsync(network.Endpoint);
 
@@ -34,9 +43,9 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
         (await other.Http.PostAsync("orders/1", ["a"]).TextAsync()).ShouldBe(response);
         CountRequestCalls().ShouldBe(3);
 
-        HashSet<string> GetRecords() => [.. calls.Keys.Select(call => call[..32])];
+        HashSet<string> GetRecords() => [.. calls.Keys.Select(call => call[..RecordHashLength])];
 
-        int CountRequestCalls() => calls.Keys.Count(call => !startupRecords.Contains(call[..32]));
+        int CountRequestCalls() => calls.Keys.Count(call => !startupRecords.Contains(call[..RecordHashLength]));
     }
 
     [Theory]
@@ -50,18 +59,18 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
         await using var first = await StartAsync(redis.Server.ConnectionString, wait);
         await using var second = await StartAsync(redis.Server.ConnectionString, wait);
         await using var third = await StartAsync(redis.Server.ConnectionString, wait, separate.Answers);
-        var servers = new[] { first, first, second, second, third };
+        var instances = new[] { first, first, second, second, third };
         var random = new Random(waitSeconds);
 
         for (var key = 0; key < keys; key++)
         {
-            random.Shuffle(servers);
-            var statuses = await Task.WhenAll(servers.Select(server => server.Http.PostAsync($"orders/{key}", [$"{key}"]).StatusAsync()));
+            random.Shuffle(instances);
+            var statuses = await Task.WhenAll(instances.Select(instance => instance.Http.PostAsync($"orders/{key}", [$"{key}"]).StatusAsync()));
 
             statuses.ShouldContain(200);
             statuses.Distinct().ShouldBeSubsetOf(waitSeconds == 0 ? [200, 409] : [200]);
-            (await servers[0].Http.PostAsync($"orders/{key}", [$"{key}"]).TextAsync()).ShouldBe("Run 1");
-            (await servers[1].Http.PostAsync($"orders/{key}", [$"{key}"], """{"other":1}""").StatusAsync()).ShouldBe(422);
+            (await instances[0].Http.PostAsync($"orders/{key}", [$"{key}"]).TextAsync()).ShouldBe("Run 1");
+            (await instances[1].Http.PostAsync($"orders/{key}", [$"{key}"], """{"other":1}""").StatusAsync()).ShouldBe(422);
         }
 
         _runs.Values.ShouldBe(Enumerable.Repeat(1, keys));
@@ -74,14 +83,14 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
         return options;
     }
 
-    private async Task<TestApp> StartAsync(string server, TimeSpan wait = default, IAnswerStore? responseStore = null)
+    private async Task<TestApp> StartAsync(string connectionString, TimeSpan wait = default, IAnswerStore? responseStore = null)
     {
         var started = await TestApp.StartBareAsync(
             app => app.MapPost("/orders/{id}", (int id) => $"Run {_runs.AddOrUpdate(id, 1, (_, runs) => runs + 1)}")
                 .RequireLock("order:{id}").RequireIdempotency(new IdempotencyPolicy { Wait = wait }),
             services =>
             {
-                services.RemoveAll<IAnswerStore>().AddRedisLocking(server, options => Configure(options)).AddEndpointLocking();
+                services.RemoveAll<IAnswerStore>().AddRedisLocking(connectionString, options => Configure(options)).AddEndpointLocking();
                 if (responseStore is not null)
                     services.AddSingleton(responseStore);
             });

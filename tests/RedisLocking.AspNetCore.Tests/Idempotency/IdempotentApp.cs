@@ -28,7 +28,8 @@ internal static class IdempotentApp
             onKestrel);
 
     /// <summary>Sends a POST request with each key as a separate header value.</summary>
-    public static Task<HttpResponseMessage> PostAsync(this HttpClient http, string path, string[] keys, string body = "{}", CancellationToken cancellationToken = default)
+    public static Task<HttpResponseMessage> PostAsync(
+        this HttpClient http, string path, string[] keys, string body = "{}", CancellationToken cancellationToken = default)
     {
         var request = new HttpRequestMessage(HttpMethod.Post, path)
         {
@@ -56,7 +57,8 @@ internal static class IdempotentApp
         return (int)response.StatusCode;
     }
 
-    public static bool IsReplay(this HttpResponseMessage response) => response.Headers.TryGetValues("Idempotent-Replayed", out var values) && values.Single() == "true";
+    public static bool IsReplay(this HttpResponseMessage response) =>
+        response.Headers.TryGetValues("Idempotent-Replayed", out var values) && values.Single() == "true";
 
     public static async Task<string> TextAsync(this Task<HttpResponseMessage> pendingResponse)
     {

@@ -34,7 +34,11 @@ public sealed class InnerMiddlewareTests
                 app.MapPost("/", [Idempotent] async (HttpResponse response) =>
                 {
                     await response.WriteAsync("[0,1,2");
-                    await response.WriteAsync(++_runs == 1 ? throw new FormatException() : "]");
+                    _runs++;
+                    if (_runs == 1)
+                        throw new FormatException();
+
+                    await response.WriteAsync("]");
                 });
             },
             onKestrel: true);
@@ -56,7 +60,7 @@ public sealed class InnerMiddlewareTests
             },
             services => services.AddEndpointLocking().AddCors().AddProblemDetails());
 
-        using var failed = await app.Http.PostWithAsync("", null, "Origin: https://shop.test");
+        using var failed = await app.Http.PostWithAsync("", content: null, "Origin: https://shop.test");
 
         ((int)failed.StatusCode, failed.Headers.GetValues("Access-Control-Allow-Origin").Single()).ShouldBe((500, "*"));
     }
@@ -68,7 +72,7 @@ public sealed class InnerMiddlewareTests
     [InlineData("gzip", null, "")]
     [InlineData("gzip", "br, GZIP", "gzip")]
     [InlineData("gzip", "*", "gzip")]
-    public async Task Replay_uses_a_content_encoding_that_the_client_accepts(string first, string? second, string coding)
+    public async Task Replay_uses_a_content_encoding_that_the_client_accepts(string firstAccepted, string? replayAccepted, string expectedEncoding)
     {
         await using var app = await IdempotentApp.StartAsync(
             app =>
@@ -78,13 +82,13 @@ public sealed class InnerMiddlewareTests
             },
             services: services => services.AddResponseCompression());
 
-        using var compressed = await app.Http.PostWithAsync("", null, $"Accept-Encoding: {first}");
-        using var replay = await app.Http.PostWithAsync("", null, second is null ? [] : [$"Accept-Encoding: {second}"]);
+        using var compressed = await app.Http.PostWithAsync("", content: null, $"Accept-Encoding: {firstAccepted}");
+        using var replay = await app.Http.PostWithAsync("", content: null, replayAccepted is null ? [] : [$"Accept-Encoding: {replayAccepted}"]);
 
-        compressed.Content.Headers.ContentEncoding.ShouldBe([first]);
-        string.Concat(replay.Content.Headers.ContentEncoding).ShouldBe(coding);
+        compressed.Content.Headers.ContentEncoding.ShouldBe([firstAccepted]);
+        string.Concat(replay.Content.Headers.ContentEncoding).ShouldBe(expectedEncoding);
         var body = await replay.Content.ReadAsStreamAsync();
-        using var reader = new StreamReader(coding == "gzip" ? new GZipStream(body, CompressionMode.Decompress) : body);
+        using var reader = new StreamReader(expectedEncoding == "gzip" ? new GZipStream(body, CompressionMode.Decompress) : body);
         (await reader.ReadToEndAsync()).ShouldBe("""{"run":1}""");
     }
 
@@ -97,8 +101,8 @@ public sealed class InnerMiddlewareTests
             return $"Run {++_runs}";
         }));
 
-        (await app.Http.PostWithAsync("", null, "Accept-Encoding: zstd").TextAsync()).ShouldBe("Run 1");
-        (await app.Http.PostWithAsync("", null, "Accept-Encoding: gzip").StatusAsync()).ShouldBe(406);
-        (await app.Http.PostWithAsync("", null, "Accept-Encoding: zstd").TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostWithAsync("", content: null, "Accept-Encoding: zstd").TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostWithAsync("", content: null, "Accept-Encoding: gzip").StatusAsync()).ShouldBe(406);
+        (await app.Http.PostWithAsync("", content: null, "Accept-Encoding: zstd").TextAsync()).ShouldBe("Run 1");
     }
 }

@@ -20,18 +20,19 @@ public sealed class InterruptedRequestTests
     [Fact]
     public async Task Response_truncated_by_a_lost_lock_is_not_stored()
     {
-        await using var app = _app = await IdempotentApp.StartAsync(app => app.MapPost("/", (HttpContext context) => CountAsync(context)).RequireIdempotency());
+        await using var app = await StartAsync(app => app.MapPost("/", (HttpContext context) => CountAsync(context)).RequireIdempotency());
 
         using var first = await app.Http.PostAsync("", ["a"]);
 
         await first.ProblemAsync(HttpStatusCode.ServiceUnavailable);
         (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("[1,2]");
-        app.Logs.Lines.ShouldContain(line => line.Id == 10);
+        app.Logs.Lines.ShouldContain(line => line.Id == LogEventIds.ResponseOutdated);
 
         async IAsyncEnumerable<int> CountAsync(HttpContext context)
         {
             yield return 1;
-            if (++_runs == 1)
+            _runs++;
+            if (_runs == 1)
                 Locks.Lose(Locks.Acquired.First());
             await Task.Yield();
             context.RequestAborted.ThrowIfCancellationRequested(); // ASP.NET Core catches the exception and truncates the response.
@@ -42,7 +43,7 @@ public sealed class InterruptedRequestTests
     [Fact]
     public async Task Request_that_loses_its_key_while_waiting_for_another_lock_runs_on_retry()
     {
-        await using var app = _app = await IdempotentApp.StartAsync(
+        await using var app = await StartAsync(
             app => app.MapPost("/", () => $"Run {++_runs}").RequireIdempotency().RequireLock("order", new LockPolicy { Wait = Timeout.InfiniteTimeSpan }));
         var order = await app.Locks.Mutex("order").AcquireAsync(TimeSpan.Zero);
         var first = app.Http.PostAsync("", ["a"]);
@@ -59,10 +60,11 @@ public sealed class InterruptedRequestTests
     [Fact]
     public async Task Response_of_an_aborted_request_is_not_stored()
     {
-        await using var app = _app = await IdempotentApp.StartAsync(
+        await using var app = await StartAsync(
             app => app.MapPost("/", () =>
             {
-                if (++_runs == 1)
+                _runs++;
+                if (_runs == 1)
                     Locks.Lose("order");
                 return $"Run {_runs}";
             }).RequireIdempotency(new IdempotencyPolicy { Wait = Timeout.InfiniteTimeSpan }).RequireLock("order", new LockPolicy { WhenLost = WhenLost.Abort }),
@@ -78,7 +80,7 @@ public sealed class InterruptedRequestTests
     public async Task KeepAnswerAsync_does_not_store_the_response_after_the_lock_is_lost()
     {
         var isStored = false;
-        await using var app = _app = await IdempotentApp.StartAsync(app => app.MapPost("/", async (HttpContext context) =>
+        await using var app = await StartAsync(app => app.MapPost("/", async (HttpContext context) =>
         {
             Locks.Lose(Locks.Acquired.Single());
             return await context.KeepAnswerAsync(Results.Text("cut off"), _ =>
@@ -98,7 +100,7 @@ public sealed class InterruptedRequestTests
     public async Task Stream_is_canceled_when_the_client_disconnects_and_does_not_run_again()
     {
         await using var app = await IdempotentApp.StartAsync(
-            app => app.MapPost("/", (HttpContext context) => TypedResults.ServerSentEvents(EndlessAsync(context)))
+            app => app.MapPost("/", (HttpContext context) => TypedResults.ServerSentEvents(StreamUntilAbortedAsync(context)))
                 .RequireIdempotency(new IdempotencyPolicy { Wait = Timeout.InfiniteTimeSpan }),
             onKestrel: true);
         using var disconnect = new CancellationTokenSource();
@@ -112,7 +114,7 @@ public sealed class InterruptedRequestTests
         using var second = await app.Http.PostAsync("", ["a"]).WithTestTimeout();
         await second.ProblemAsync(HttpStatusCode.Gone);
 
-        async IAsyncEnumerable<string> EndlessAsync(HttpContext context)
+        async IAsyncEnumerable<string> StreamUntilAbortedAsync(HttpContext context)
         {
             yield return "1";
             _started.SetResult();
@@ -120,5 +122,12 @@ public sealed class InterruptedRequestTests
             _stopped.SetResult();
             context.RequestAborted.ThrowIfCancellationRequested();
         }
+    }
+
+    /// <summary>Starts the application, and makes its lock provider available to the handlers through <see cref="Locks"/>.</summary>
+    private async Task<TestApp> StartAsync(Action<WebApplication> map, bool onKestrel = false)
+    {
+        _app = await IdempotentApp.StartAsync(map, onKestrel: onKestrel);
+        return _app;
     }
 }

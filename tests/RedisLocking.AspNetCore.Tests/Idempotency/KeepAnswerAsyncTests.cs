@@ -17,7 +17,9 @@ public sealed class KeepAnswerAsyncTests
     {
         await using var app = await StartAsync(async (context, responseStore) =>
         {
-            var created = await context.KeepAnswerAsync(Results.Created($"/users/{++_runs}", new { Id = _runs }), answer => KeepAsync(responseStore, answer));
+            _runs++;
+            var result = Results.Created($"/users/{_runs}", new { Id = _runs });
+            var created = await context.KeepAnswerAsync(result, response => StoreAsync(responseStore, response));
             context.Response.HasStarted.ShouldBeFalse();
             return created;
         });
@@ -35,7 +37,10 @@ public sealed class KeepAnswerAsyncTests
     public async Task Endpoint_runs_once_even_if_the_KeepAnswerAsync_callback_bypasses_the_store()
     {
         await using var app = await StartAsync(async (context, _) =>
-            await context.KeepAnswerAsync(Results.Text($"Run {++_runs}"), answer => KeepAsync(responseStore: null, answer)));
+        {
+            _runs++;
+            return await context.KeepAnswerAsync(Results.Text($"Run {_runs}"), response => StoreAsync(responseStore: null, response));
+        });
 
         (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 1");
         (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 1");
@@ -48,7 +53,7 @@ public sealed class KeepAnswerAsyncTests
         await using var app = await StartAsync(async (context, _) =>
         {
             _runs++;
-            await context.KeepAnswerAsync(Results.Created("/users/1", "created"), answer => KeepAsync(responseStore: null, answer));
+            await context.KeepAnswerAsync(Results.Created("/users/1", "created"), response => StoreAsync(responseStore: null, response));
             return Results.Problem("The commit failed.", statusCode: StatusCodes.Status503ServiceUnavailable);
         });
 
@@ -65,7 +70,11 @@ public sealed class KeepAnswerAsyncTests
     public async Task KeepAnswerAsync_stores_nothing_without_a_key_or_for_a_non_final_status()
     {
         await using var app = await StartAsync(async (context, responseStore) =>
-            await context.KeepAnswerAsync(Results.Text($"Run {++_runs}", statusCode: context.Request.Query.ContainsKey("conflict") ? 409 : 200), answer => KeepAsync(responseStore, answer)));
+        {
+            _runs++;
+            var status = context.Request.Query.ContainsKey("conflict") ? 409 : 200;
+            return await context.KeepAnswerAsync(Results.Text($"Run {_runs}", statusCode: status), response => StoreAsync(responseStore, response));
+        });
 
         (await app.Http.PostAsync("", []).TextAsync()).ShouldBe("Run 1");
         using var conflict = await app.Http.PostAsync("?conflict=1", ["a"]);
@@ -78,19 +87,20 @@ public sealed class KeepAnswerAsyncTests
     public async Task KeepAnswerAsync_throws_before_the_commit_when_the_response_is_too_large()
     {
         await using var app = await StartAsync(async (context, responseStore) =>
-            await context.KeepAnswerAsync(Results.Bytes(new byte[300 * 1024]), answer => KeepAsync(responseStore, answer)));
+            await context.KeepAnswerAsync(Results.Bytes(new byte[300 * 1024]), response => StoreAsync(responseStore, response)));
 
-        (await Should.ThrowAsync<InvalidOperationException>(() => app.Http.PostAsync("", ["a"]))).Message.ShouldContain("larger than MaxAnswerBytes (262144 bytes)");
+        (await Should.ThrowAsync<InvalidOperationException>(() => app.Http.PostAsync("", ["a"])))
+            .Message.ShouldContain("larger than MaxAnswerBytes (262144 bytes)");
         _stored.ShouldBeEmpty();
     }
 
     private static Task<TestApp> StartAsync(Func<HttpContext, IAnswerStore, Task<IResult>> run) =>
         IdempotentApp.StartAsync(app => app.MapPost("/", run).RequireIdempotency(new IdempotentAttribute { RequireKey = false }));
 
-    private async Task KeepAsync(IAnswerStore? responseStore, AnswerToKeep answer)
+    private async Task StoreAsync(IAnswerStore? responseStore, AnswerToKeep response)
     {
-        _stored.Add(answer);
+        _stored.Add(response);
         if (responseStore is not null)
-            (await responseStore.KeepAsync(answer)).ShouldBeTrue();
+            (await responseStore.KeepAsync(response)).ShouldBeTrue();
     }
 }

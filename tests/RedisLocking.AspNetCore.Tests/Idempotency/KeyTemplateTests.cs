@@ -31,7 +31,9 @@ public sealed class KeyTemplateTests
     {
         await using var app = await StartAsync(new IdempotentAttribute { Key = "{header:x-requestid}" });
 
-        (await (await SendAsync(app, "")).ProblemAsync(HttpStatusCode.BadRequest)).Detail().ShouldBe("The value of {header:x-requestid} is missing or empty.");
+        var response = await SendAsync(app, "");
+
+        (await response.ProblemAsync(HttpStatusCode.BadRequest)).Detail().ShouldBe("The value of {header:x-requestid} is missing or empty.");
         app.Services.GetRequiredService<IApiDescriptionGroupCollectionProvider>().ApiDescriptionGroups.Items.Single().Items.Single()
             .ParameterDescriptions.Select(parameter => parameter.Name).ShouldBe(["payment", "x-requestid"]);
     }
@@ -47,8 +49,8 @@ public sealed class KeyTemplateTests
     }
 
     [Theory]
-    [InlineData("{body:request_id}", new[] { 24, 29 })]
-    [InlineData("{header:x-request-id}", new[] { 29 })]
+    [InlineData("{body:request_id}", new[] { LogEventIds.PlaceholderNotInModel, LogEventIds.SucceededWithoutKey })]
+    [InlineData("{header:x-request-id}", new[] { LogEventIds.SucceededWithoutKey })]
     [InlineData("{header:x-requestid}", new int[0])]
     public async Task Warning_is_logged_when_no_request_includes_the_optional_key(string key, int[] warnings)
     {
@@ -78,14 +80,23 @@ public sealed class KeyTemplateTests
 
     private static async Task<HttpResponseMessage> SendAsync(TestApp app, string id, int amount = 1)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, "") { Headers = { { "x-requestid", id } }, Content = JsonContent.Create(new Payment(id, amount)) };
+        using var request = new HttpRequestMessage(HttpMethod.Post, "")
+        {
+            Headers = { { "x-requestid", id } },
+            Content = JsonContent.Create(new Payment(id, amount)),
+        };
         return await app.Http.SendAsync(request);
     }
 
-    private static async Task<int> RunAsync(TestApp app, string id) => await (await SendAsync(app, id)).Content.ReadFromJsonAsync<int>();
+    private static async Task<int> RunAsync(TestApp app, string id)
+    {
+        var response = await SendAsync(app, id);
+        return await response.Content.ReadFromJsonAsync<int>();
+    }
 
     private Task<TestApp> StartAsync(IdempotentAttribute idempotent) => TestApp.StartBareAsync(
-        app => app.MapPost("/", (Payment payment) => ++_runs).RequireIdempotency(idempotent), services => services.AddEndpointLocking().AddEndpointsApiExplorer());
+        app => app.MapPost("/", (Payment payment) => ++_runs).RequireIdempotency(idempotent),
+        services => services.AddEndpointLocking().AddEndpointsApiExplorer());
 
     public sealed record Payment(string Id, int Amount);
 }

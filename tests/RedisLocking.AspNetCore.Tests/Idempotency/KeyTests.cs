@@ -55,7 +55,8 @@ public sealed class KeyTests
         await connection.ConnectAsync(IPAddress.Loopback, app.Address.Port);
         await using var stream = connection.GetStream();
 
-        await stream.WriteAsync(Encoding.Latin1.GetBytes($"POST /optional HTTP/1.1\r\nHost: localhost\r\nIdempotency-Key: {key}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"));
+        var request = $"POST /optional HTTP/1.1\r\nHost: localhost\r\nIdempotency-Key: {key}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+        await stream.WriteAsync(Encoding.Latin1.GetBytes(request));
 
         using var reader = new StreamReader(stream);
         (await reader.ReadLineAsync()).ShouldBe("HTTP/1.1 400 Bad Request");
@@ -79,10 +80,10 @@ public sealed class KeyTests
     public async Task Key_can_have_255_characters_excluding_its_quotes()
     {
         await using var app = await StartAsync();
-        var longest = new string('~', 255);
+        var maxLengthKey = new string('~', 255);
 
-        (await app.Http.PostAsync("required", [longest]).TextAsync()).ShouldBe("Run 1");
-        (await app.Http.PostAsync("required", [$"\"{longest}\""]).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("required", [maxLengthKey]).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("required", [$"\"{maxLengthKey}\""]).TextAsync()).ShouldBe("Run 1");
     }
 
     [Theory]
@@ -135,7 +136,8 @@ public sealed class KeyTests
     public async Task Body_above_the_size_limit_returns_413_and_body_at_the_limit_is_accepted()
     {
         await using var app = await IdempotentApp.StartAsync(
-            app => app.MapPost("/", async (HttpRequest request) => (await new StreamReader(request.Body).ReadToEndAsync()).Length).RequireIdempotency(new IdempotencyPolicy { MaxRequestBytes = 10 }),
+            app => app.MapPost("/", async (HttpRequest request) => (await new StreamReader(request.Body).ReadToEndAsync()).Length)
+                .RequireIdempotency(new IdempotencyPolicy { MaxRequestBytes = 10 }),
             onKestrel: true);
 
         using var tooLarge = await app.Http.PostAsync("", ["a"], new string('x', 11));
@@ -153,15 +155,23 @@ public sealed class KeyTests
     [Fact]
     public async Task Multipart_form_with_a_new_boundary_is_the_same_request()
     {
-        await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", async (HttpRequest request) => $"{(await request.ReadFormAsync())["name"]} {++_runs}").RequireIdempotency());
+        await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", async (HttpRequest request) =>
+        {
+            var form = await request.ReadFormAsync();
+            _runs++;
+            return $"{form["name"]} {_runs}";
+        }).RequireIdempotency());
 
         (await SendAsync("ada").TextAsync()).ShouldBe("ada 1");
         (await SendAsync("ada").TextAsync()).ShouldBe("ada 1");
         using var other = await SendAsync("bob");
         await other.ProblemAsync(HttpStatusCode.UnprocessableEntity);
 
-        Task<HttpResponseMessage> SendAsync(string name) => app.Http.SendAsync(
-            new HttpRequestMessage(HttpMethod.Post, "") { Headers = { { "Idempotency-Key", "a" } }, Content = new MultipartFormDataContent { { new StringContent(name), "name" } } });
+        Task<HttpResponseMessage> SendAsync(string name) => app.Http.SendAsync(new HttpRequestMessage(HttpMethod.Post, "")
+        {
+            Headers = { { "Idempotency-Key", "a" } },
+            Content = new MultipartFormDataContent { { new StringContent(name), "name" } },
+        });
     }
 
     private Task<TestApp> StartAsync(bool onKestrel = false) => TestApp.StartBareAsync(

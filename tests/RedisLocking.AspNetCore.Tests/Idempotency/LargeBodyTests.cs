@@ -57,7 +57,7 @@ public sealed class LargeBodyTests
     private static byte[] CreateBytes(int size)
     {
         var bytes = new byte[size];
-        new Random(82).NextBytes(bytes);
+        new Random(Seed: 82).NextBytes(bytes);
         return bytes;
     }
 
@@ -69,7 +69,8 @@ public sealed class LargeBodyTests
         hasLength ? new ByteArrayContent(bytes) : new StreamContent(PipeReader.Create(new MemoryStream(bytes)).AsStream());
 
     private static Task<HttpResponseMessage> UploadAsync(TestApp app, string path, byte[] bytes) =>
-        app.Http.PostWithAsync(path, new MultipartFormDataContent { { new StringContent("a"), "key" }, { new ByteArrayContent(bytes), "file", "scan.pdf" } });
+        app.Http.PostWithAsync(
+            path, new MultipartFormDataContent { { new StringContent("a"), "key" }, { new ByteArrayContent(bytes), "file", "scan.pdf" } });
 
     private Task<TestApp> StartAsync() => IdempotentApp.StartAsync(
         app =>
@@ -80,8 +81,18 @@ public sealed class LargeBodyTests
         },
         options => options.DefaultPolicy = new IdempotencyPolicy { MaxRequestBytes = MaxRequestBytes });
 
-    private async Task<string> ReadBodyAsync(HttpRequest request) =>
-        $"{++_runs} {await HashAsync(request.Body)} {(request.Body is FileBufferingReadStream { InMemory: false } ? "file" : "memory")}";
+    private async Task<string> ReadBodyAsync(HttpRequest request)
+    {
+        var run = ++_runs;
+        var hash = await HashAsync(request.Body);
+        var location = request.Body is FileBufferingReadStream { InMemory: false } ? "file" : "memory";
+        return $"{run} {hash} {location}";
+    }
 
-    private async Task<string> ReadFileAsync(IFormFile file) => $"{++_runs} {await HashAsync(file.OpenReadStream())}";
+    private async Task<string> ReadFileAsync(IFormFile file)
+    {
+        var run = ++_runs;
+        var hash = await HashAsync(file.OpenReadStream());
+        return $"{run} {hash}";
+    }
 }

@@ -23,12 +23,17 @@ public sealed class LateHeaderTests
         await using var app = await FencedApp.StartAsync(
             app => app.MapPost("/", [Idempotent, Locked("a")] async (HttpResponse response) =>
             {
-                await response.WriteAsync($"Run {++_runs}");
+                _runs++;
+                await response.WriteAsync($"Run {_runs}");
                 await response.Body.FlushAsync();
                 response.StatusCode = status;
                 await response.WriteAsync(".");
                 response.Headers.Location = "/orders/1";
-                response.OnStarting(() => Task.FromResult(response.Headers["Region"] = "north"));
+                response.OnStarting(() =>
+                {
+                    response.Headers["Region"] = "north";
+                    return Task.CompletedTask;
+                });
             }),
             withMiddleware: withMiddleware);
 
@@ -47,7 +52,8 @@ public sealed class LateHeaderTests
         await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", [Idempotent] async (HttpResponse response) =>
         {
             await response.WriteAsync("text");
-            response.StatusCode = ++_runs == 1 ? 503 : 201;
+            _runs++;
+            response.StatusCode = _runs == 1 ? 503 : 201;
         }));
 
         (await app.Http.PostAsync("", ["a"]).StatusAsync(), await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe((503, 201));
@@ -102,14 +108,18 @@ public sealed class LateHeaderTests
                 await response.WriteAsync("half");
                 throw new FormatException();
             })
-            .AddEndpointFilter(async (call, next) => await Record.ExceptionAsync(() => next(call).AsTask()) is null ? null : Results.Ok()));
+            .AddEndpointFilter(async (call, next) =>
+            {
+                var failure = await Record.ExceptionAsync(() => next(call).AsTask());
+                return failure is null ? null : Results.Ok();
+            }));
 
         (await app.Http.PostAsync("", ["a"]).StatusAsync(), app.Database().Steps).ShouldBe((500, "begin, guard key, rollback"));
     }
 
     public sealed class PartialResponseController : ControllerBase
     {
-        [HttpPost("/half"), Idempotent, Refuse]
+        [HttpPost("/half"), Idempotent, RejectOnException]
         public async Task PostAsync(bool fails)
         {
             await Response.WriteAsync("half");
@@ -117,7 +127,7 @@ public sealed class LateHeaderTests
         }
     }
 
-    private sealed class RefuseAttribute : ExceptionFilterAttribute
+    private sealed class RejectOnExceptionAttribute : ExceptionFilterAttribute
     {
         public override void OnException(ExceptionContext context) => context.Result = new BadRequestObjectResult("bad row");
     }

@@ -20,7 +20,8 @@ public sealed class LegacyFormatTests
     private static readonly byte[] Request = Convert.FromBase64String("AXTbcWVAZnP3v6ZH7Wkccs3PCbb7gjNF8zDf8ZBmNtdP");
 
     private static readonly byte[] EncryptedResponse = Convert.FromBase64String(
-        "dYLjFoati0LnGQeDAZu+SQ3arLY7UWJusb1k8+urrHs0q5EkMYqCoAixRypxdGEbeTIAFDN+o9NWcyLyXM+lAV6EkgVPhOZ9SIuEbFKS44OLnSp08XRcsEOMk4QvgbcZUaMskw3vWxapyibQouv67CTCJb2wHSnwG/ZVPGA4taWS");
+        "dYLjFoati0LnGQeDAZu+SQ3arLY7UWJusb1k8+urrHs0q5EkMYqCoAixRypxdGEbeTIAFDN+o9NWcyLyXM+l"
+        + "AV6EkgVPhOZ9SIuEbFKS44OLnSp08XRcsEOMk4QvgbcZUaMskw3vWxapyibQouv67CTCJb2wHSnwG/ZVPGA4taWS");
 
     [Fact]
     public async Task Response_stored_by_a_legacy_version_is_replayed()
@@ -61,5 +62,6 @@ public sealed class LegacyFormatTests
         reader.ReadBytes(100).ShouldBe("paid"u8.ToArray());
     }
 
-    private static Task<TestApp> StartAsync() => IdempotentApp.StartAsync(app => app.MapPost("/payments/{id}", () => Results.Text("paid", "text/plain")).RequireIdempotency());
+    private static Task<TestApp> StartAsync() =>
+        IdempotentApp.StartAsync(app => app.MapPost("/payments/{id}", () => Results.Text("paid", "text/plain")).RequireIdempotency());
 }

@@ -10,7 +10,7 @@ namespace RedisLocking.AspNetCore.Tests.Idempotency;
 [Tier.Unit]
 public sealed class PendingReleaseTests
 {
-    private const int MaxAnswerBytes = 100;
+    private const int MaxResponseBytes = 100;
 
     private readonly TaskCompletionSource _release = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -20,7 +20,7 @@ public sealed class PendingReleaseTests
         await using var app = await StartAsync(() => Results.Text("done"));
         var first = await RunUntilReleaseAsync(app);
 
-        await Eventually.BecomesTrueAsync(async () => await app.Http.PostAsync("orders", ["a"]).StatusAsync() == 200, "the answer is stored");
+        await Eventually.BecomesTrueAsync(async () => await app.Http.PostAsync("orders", ["a"]).StatusAsync() == 200, "the response is stored");
 
         first.IsCompleted.ShouldBeFalse();
         _release.SetResult();
@@ -37,7 +37,7 @@ public sealed class PendingReleaseTests
     {
         await using var app = await StartAsync(() => kind switch
         {
-            "large" => Results.Bytes(new byte[MaxAnswerBytes + 1]),
+            "large" => Results.Bytes(new byte[MaxResponseBytes + 1]),
             "events" => Results.Text("data: 1\n\n", "text/event-stream"),
             "fails" => Results.StatusCode(status),
             _ => throw new IOException(),
@@ -54,7 +54,7 @@ public sealed class PendingReleaseTests
     [Fact]
     public async Task Middleware_between_idempotency_and_locking_continues_after_the_lock_release()
     {
-        bool? wasReleased = null;
+        var wasReleased = false;
         await using var app = await StartAsync(() => Results.Ok(), pipeline => pipeline.UseIdempotency().Use(async (context, next) =>
         {
             await next(context);
@@ -89,7 +89,7 @@ public sealed class PendingReleaseTests
         app =>
         {
             pipeline?.Invoke(app);
-            app.MapPost("/orders", handler).RequireLock("order").RequireIdempotency(new IdempotencyPolicy { MaxAnswerBytes = MaxAnswerBytes });
+            app.MapPost("/orders", handler).RequireLock("order").RequireIdempotency(new IdempotencyPolicy { MaxAnswerBytes = MaxResponseBytes });
         },
         services => services.AddEndpointLocking(),
         onKestrel: true);

@@ -24,7 +24,7 @@ public sealed class ReplayTests
     [InlineData("bytes", 2)]
     [InlineData("no-content", 1)]
     [InlineData("no-content", 2)]
-    [InlineData("refusal", 1)]
+    [InlineData("rejection", 1)]
     [InlineData("redirect", 1)]
     [InlineData("late-header", 2)]
     [InlineData("disposed", 1)]
@@ -47,7 +47,7 @@ public sealed class ReplayTests
         second.IsReplay().ShouldBeTrue();
         second.StatusCode.ShouldBe(first.StatusCode);
         (await second.Content.ReadAsByteArrayAsync()).ShouldBe(await first.Content.ReadAsByteArrayAsync());
-        Headers(second).ShouldBe(Headers(first));
+        GetComparableHeaders(second).ShouldBe(GetComparableHeaders(first));
         if (path == "bytes")
             (await second.Content.ReadAsByteArrayAsync()).ShouldBe(Bytes64K);
     }
@@ -134,8 +134,9 @@ public sealed class ReplayTests
         await using var app = await IdempotentApp.StartAsync(
             app =>
             {
-                app.MapPost("/large", () => Results.Bytes(new byte[ushort.MaxValue + runs++])).RequireIdempotency(new IdempotencyPolicy { MaxAnswerBytes = ushort.MaxValue - 1 });
-                app.MapPost("/events", () => TypedResults.ServerSentEvents(EventsAsync())).RequireIdempotency();
+                app.MapPost("/large", () => Results.Bytes(new byte[ushort.MaxValue + runs++]))
+                    .RequireIdempotency(new IdempotencyPolicy { MaxAnswerBytes = ushort.MaxValue - 1 });
+                app.MapPost("/events", () => TypedResults.ServerSentEvents(StreamEventsAsync())).RequireIdempotency();
             },
             onKestrel: true);
 
@@ -149,7 +150,7 @@ public sealed class ReplayTests
             runs.ShouldBe(1);
         }
 
-        async IAsyncEnumerable<string> EventsAsync()
+        async IAsyncEnumerable<string> StreamEventsAsync()
         {
             runs++;
             yield return "1";
@@ -158,36 +159,37 @@ public sealed class ReplayTests
         }
     }
 
-    private static Task<TestApp> StartAsync(Func<int> run, int httpVersion) => IdempotentApp.StartAsync(
+    private static Task<TestApp> StartAsync(Func<int> recordRun, int httpVersion) => IdempotentApp.StartAsync(
         app =>
         {
             var group = app.MapGroup("").RequireIdempotency();
-            group.MapPost("/json", () => Results.Created($"/users/{run()}", new { Id = 7, Name = "Zoë" }));
-            group.MapPost("/text", () => $"Run {run()}");
-            group.MapPost("/empty", () => Results.StatusCode(run() == 1 ? 200 : 500));
-            group.MapPost("/bytes", () => Results.Bytes(run() == 1 ? Bytes64K : []));
-            group.MapPost("/no-content", () => run() == 1 ? Results.NoContent() : Results.Ok());
-            group.MapPost("/refusal", () => Results.Problem($"Run {run()}", statusCode: 422));
-            group.MapPost("/redirect", () => Results.Redirect($"/runs/{run()}"));
+            group.MapPost("/json", () => Results.Created($"/users/{recordRun()}", new { Id = 7, Name = "Zoë" }));
+            group.MapPost("/text", () => $"Run {recordRun()}");
+            group.MapPost("/empty", () => Results.StatusCode(recordRun() == 1 ? 200 : 500));
+            group.MapPost("/bytes", () => Results.Bytes(recordRun() == 1 ? Bytes64K : []));
+            group.MapPost("/no-content", () => recordRun() == 1 ? Results.NoContent() : Results.Ok());
+            group.MapPost("/rejection", () => Results.Problem($"Run {recordRun()}", statusCode: 422));
+            group.MapPost("/redirect", () => Results.Redirect($"/runs/{recordRun()}"));
             group.MapPost("/disposed", async (HttpContext context) =>
             {
                 await using var writer = new StreamWriter(context.Response.Body);
-                await writer.WriteAsync($"Run {run()}");
+                await writer.WriteAsync($"Run {recordRun()}");
             });
             group.MapPost("/late-header", (HttpContext context) =>
             {
                 context.Response.OnStarting(() =>
                 {
-                    context.Response.Headers["X-Late"] = new[] { "1", $"{run()}" };
+                    context.Response.Headers["X-Late"] = new[] { "1", $"{recordRun()}" };
                     return Task.CompletedTask;
                 });
                 return "late";
             });
         },
-        services: services => services.Configure<KestrelServerOptions>(kestrel => kestrel.ConfigureEndpointDefaults(endpoint => endpoint.Protocols = httpVersion == 1 ? HttpProtocols.Http1 : HttpProtocols.Http2)),
+        services: services => services.Configure<KestrelServerOptions>(kestrel =>
+            kestrel.ConfigureEndpointDefaults(endpoint => endpoint.Protocols = httpVersion == 1 ? HttpProtocols.Http1 : HttpProtocols.Http2)),
         onKestrel: true);
 
-    private static IEnumerable<string> Headers(HttpResponseMessage response) =>
+    private static IEnumerable<string> GetComparableHeaders(HttpResponseMessage response) =>
         response.Headers.Concat(response.Content.Headers).Where(header => header.Key.ToUpperInvariant() is not ("DATE" or "IDEMPOTENT-REPLAYED"))
             .Select(header => $"{header.Key}: {string.Join(" | ", header.Value)}").Order(StringComparer.Ordinal);
 }

@@ -64,10 +64,10 @@ public sealed class RequestEqualityTests
     [Theory]
     [InlineData("application/x-www-form-urlencoded", 0, "n=ü&m=1", "m=1&n=%C3%BC")]
     [InlineData("multipart/form-data; boundary=", 5000, "no form", "no form")]
-    public async Task Form_is_compared_by_its_fields_or_by_its_bytes_if_it_is_malformed(string type, int boundary, string body, string sameBody)
+    public async Task Form_is_compared_by_its_fields_or_by_its_bytes_if_it_is_malformed(string type, int boundaryLength, string body, string sameBody)
     {
         await using var app = await StartAsync(Run);
-        var contentType = MediaTypeHeaderValue.Parse(type + new string('b', boundary));
+        var contentType = MediaTypeHeaderValue.Parse(type + new string('b', boundaryLength));
 
         (await app.Http.PostWithAsync("", new StringContent(body, contentType)).TextAsync()).ShouldBe("Run 1");
         (await app.Http.PostWithAsync("", new StringContent(sameBody, contentType)).TextAsync()).ShouldBe("Run 1");
@@ -95,7 +95,14 @@ public sealed class RequestEqualityTests
     [Fact]
     public async Task Equivalent_request_runs_after_a_failure_but_a_different_request_returns_422()
     {
-        await using var app = await StartAsync(() => Run() is var run && _runs == 1 ? throw new FormatException() : run);
+        await using var app = await StartAsync(() =>
+        {
+            var run = Run();
+            if (_runs == 1)
+                throw new FormatException();
+
+            return run;
+        });
         await Should.ThrowAsync<FormatException>(() => app.Http.PostAsync("", ["a"], Payment));
 
         (await app.Http.PostAsync("", ["a"], """{"amount":6}""").StatusAsync()).ShouldBe(422);

@@ -24,8 +24,8 @@ public sealed class RequestRecordsTests : IDisposable
     [InlineData("shipping", "other bytes")]
     public async Task Paused_request_cannot_store_its_response_after_a_newer_request_starts(string application, string bytes)
     {
-        var paused = Request("billing");
-        var next = Request(application, bytes);
+        var paused = CreateRequest("billing");
+        var next = CreateRequest(application, bytes);
         var pausedVerdict = await BeginAsync(paused, token: 1);
 
         (await BeginAsync(next, token: 2)).ShouldBeOfType<Verdict.Run>();
@@ -36,16 +36,16 @@ public sealed class RequestRecordsTests : IDisposable
     [Fact]
     public async Task Request_with_an_older_fencing_token_does_not_run()
     {
-        await BeginAsync(Request("billing"), token: 2);
+        await BeginAsync(CreateRequest("billing"), token: 2);
 
-        (await BeginAsync(Request("billing", "other bytes"), token: 1)).ShouldBeOfType<Verdict.Busy>();
+        (await BeginAsync(CreateRequest("billing", "other bytes"), token: 1)).ShouldBeOfType<Verdict.Busy>();
     }
 
     [Fact]
     public async Task Stored_responses_of_twin_endpoints_expire_independently()
     {
-        var billing = Request("billing");
-        var shipping = Request("shipping");
+        var billing = CreateRequest("billing");
+        var shipping = CreateRequest("shipping");
         await StoreAsync(billing, await BeginAsync(billing, token: 1), token: 1);
         _time.Advance(KeepFor * 0.9);
         await StoreAsync(shipping, await BeginAsync(shipping, token: 2), token: 2);
@@ -58,16 +58,16 @@ public sealed class RequestRecordsTests : IDisposable
     [Fact]
     public async Task Key_can_be_reused_after_its_response_expires_despite_a_recent_replay()
     {
-        var first = Request("billing");
+        var first = CreateRequest("billing");
         await StoreAsync(first, await BeginAsync(first, token: 1), token: 1);
         _time.Advance(KeepFor * 0.9);
         (await BeginAsync(first, token: 2)).ShouldBeOfType<Verdict.Replay>();
         _time.Advance(KeepFor * 0.2);
 
-        (await BeginAsync(Request("billing", "other bytes", "other content"), token: 3)).ShouldBeOfType<Verdict.Run>();
+        (await BeginAsync(CreateRequest("billing", "other bytes", "other content"), token: 3)).ShouldBeOfType<Verdict.Run>();
     }
 
-    private static IdempotentRequest Request(string application, string bytes = "bytes", string content = "content") => new(
+    private static IdempotentRequest CreateRequest(string application, string bytes = "bytes", string content = "content") => new(
         Caller: "",
         new EndpointIdentity(application, new Endpoint(null, null, "/events"), []),
         new RecordAddress(new RecordKey("shared"), Encoding.UTF8.GetBytes(bytes)),
@@ -76,11 +76,14 @@ public sealed class RequestRecordsTests : IDisposable
     private Task<Verdict> BeginAsync(IdempotentRequest request, long token) =>
         new RequestRecords(_locks.Answers, request, KeepFor).BeginAsync(new FencingToken(token), records: null, CancellationToken.None);
 
-    private ValueTask<bool> StoreAsync(IdempotentRequest request, Verdict verdict, long token) =>
-        new PendingResponse(_locks.Answers, new IdempotencyPolicy(), request, verdict.ShouldBeOfType<Verdict.Run>().Record, new Lease(new FencingToken(token)))
-            .StoreAsync(new StoredResponse(200, [], Array.Empty<byte>()));
+    private ValueTask<bool> StoreAsync(IdempotentRequest request, Verdict verdict, long token)
+    {
+        var run = verdict.ShouldBeOfType<Verdict.Run>();
+        var pending = new PendingResponse(_locks.Answers, new IdempotencyPolicy(), request, run.Record, new FakeLease(new FencingToken(token)));
+        return pending.StoreAsync(new StoredResponse(200, [], Array.Empty<byte>()));
+    }
 
-    private sealed record Lease(FencingToken FencingToken) : ILockLease
+    private sealed record FakeLease(FencingToken FencingToken) : ILockLease
     {
         public LockName Name => "key";
 

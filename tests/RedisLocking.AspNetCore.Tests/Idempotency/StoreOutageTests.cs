@@ -38,7 +38,7 @@ public sealed class StoreOutageTests
         (await app.Http.PostAsync("stops", ["a"]).TextAsync().WithTestTimeout()).ShouldBe("Run 1");
         redis.Resume();
 
-        app.Logs.Lines.ShouldContain(line => line.Id == 9 && line.Text.Contains("could not be stored", StringComparison.Ordinal));
+        app.Logs.Lines.ShouldContain(line => line.Id == LogEventIds.ResponseNotStored && line.Text.Contains("could not be stored", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -71,7 +71,8 @@ public sealed class StoreOutageTests
                 return Run();
             }).RequireIdempotency();
         },
-        services: services => services.RemoveAll<IAnswerStore>().AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(8)));
+        services: services => services.RemoveAll<IAnswerStore>()
+            .AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(8)));
 
     private string Run() => $"Run {++_runs}";
 }

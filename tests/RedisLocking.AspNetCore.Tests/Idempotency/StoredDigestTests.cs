@@ -19,14 +19,14 @@ public sealed class StoredDigestTests
     {
         (await HashDigestsAsync(kind, isContentFirst: false)).ShouldBe(expected);
 
-        // This is the order for a key in a form.
+        // If the idempotency key is in a form, the content digest is computed first.
         (await HashDigestsAsync(kind, isContentFirst: true)).ShouldBe(expected);
     }
 
     private static async Task<string> HashDigestsAsync(string kind, bool isContentFirst)
     {
         var key = new RecordKey("key");
-        using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using var combinedHash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         foreach (var (contentType, bytes) in GeneratedBodies.Create(kind))
         {
             var request = new DefaultHttpContext().Request;
@@ -37,11 +37,14 @@ public sealed class StoredDigestTests
             var body = BufferedBody.Create(request, maxBytes: 2_000_000);
             await using var buffered = request.Body;
 
-            var content = isContentFirst ? await ContentDigest.ComputeAsync(request, key, body, GeneratedBodies.TokenField) : null;
-            all.AppendData(await ByteDigest.ComputeAsync(request, key, body));
-            all.AppendData(content ?? await ContentDigest.ComputeAsync(request, key, body, GeneratedBodies.TokenField));
+            var contentDigest = isContentFirst ? await ContentDigest.ComputeAsync(request, key, body, GeneratedBodies.TokenField) : null;
+            var byteDigest = await ByteDigest.ComputeAsync(request, key, body);
+            contentDigest ??= await ContentDigest.ComputeAsync(request, key, body, GeneratedBodies.TokenField);
+
+            combinedHash.AppendData(byteDigest);
+            combinedHash.AppendData(contentDigest);
         }
 
-        return Convert.ToHexStringLower(all.GetHashAndReset());
+        return Convert.ToHexStringLower(combinedHash.GetHashAndReset());
     }
 }

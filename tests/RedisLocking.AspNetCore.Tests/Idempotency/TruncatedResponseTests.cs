@@ -27,7 +27,7 @@ public sealed class TruncatedResponseTests
         (await app.Http.PostAsync("query", ["a"]).StatusAsync().WithTestTimeout()).ShouldBe(410);
 
         _runs.ShouldBe(1);
-        app.Logs.Lines.ShouldContain(line => line.Id == 14 && line.Text.Contains("cut off", StringComparison.Ordinal));
+        app.Logs.Lines.ShouldContain(line => line.Id == LogEventIds.ResponseTruncated && line.Text.Contains("cut off", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -52,7 +52,8 @@ public sealed class TruncatedResponseTests
                 app.UseExceptionHandler().Use(async (context, next) =>
                 {
                     await next(context);
-                    if (++_runs == 1)
+                    _runs++;
+                    if (_runs == 1)
                         throw new FormatException("The commit fails.");
                 });
                 app.MapPost("/", [Idempotent(WaitMilliseconds = -1)] () => Results.Created());
@@ -62,7 +63,8 @@ public sealed class TruncatedResponseTests
         (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(500);
         (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(410);
 
-        app.Logs.Lines.ShouldContain(line => line.Id == 16 && line.Text.Contains("call app.UseIdempotency()", StringComparison.Ordinal));
+        app.Logs.Lines.ShouldContain(
+            line => line.Id == LogEventIds.ResponseWithdrawn && line.Text.Contains("call app.UseIdempotency()", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -115,7 +117,8 @@ public sealed class TruncatedResponseTests
         await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", [Idempotent] (HttpResponse response) =>
         {
             _runs++;
-            (response.ContentType, response.ContentLength) = (type, length);
+            response.ContentType = type;
+            response.ContentLength = length;
             return response.WriteAsync(body);
         }));
 
@@ -139,18 +142,20 @@ public sealed class TruncatedResponseTests
             app.UseRequestTimeouts();
             var group = app.MapGroup("");
             group.RequireIdempotency(new IdempotencyPolicy { Wait = Timeout.InfiniteTimeSpan }).WithRequestTimeout(TimeSpan.FromHours(1));
-            group.MapPost("/query", (HttpContext context) => AfterTimeout(context, _ => QueryAsync(CancellationToken.None)));
-            group.MapPost("/object", (HttpContext context) => AfterTimeout(context, run => new { run }));
-            group.MapPost("/text", (HttpContext context) => AfterTimeout(context, run => $"Run {run}"));
-            group.MapPost("/file", (HttpContext context) => AfterTimeout(context, _ => Results.File(new MemoryStream(new byte[100]))));
-            group.MapPost("/table", (HttpContext context) => AfterTimeout(context, _ => Results.Stream(body => body.WriteAsync("id\n"u8.ToArray()).AsTask(), "text/csv")));
-            group.MapPost("/stops", (HttpContext context) => AfterTimeout(context, _ => Task.Delay(Timeout.InfiniteTimeSpan, context.RequestAborted)));
+            group.MapPost("/query", (HttpContext context) => RunAfterTimeout(context, _ => QueryAsync(CancellationToken.None)));
+            group.MapPost("/object", (HttpContext context) => RunAfterTimeout(context, run => new { run }));
+            group.MapPost("/text", (HttpContext context) => RunAfterTimeout(context, run => $"Run {run}"));
+            group.MapPost("/file", (HttpContext context) => RunAfterTimeout(context, _ => Results.File(new MemoryStream(new byte[100]))));
+            group.MapPost("/table", (HttpContext context) =>
+                RunAfterTimeout(context, _ => Results.Stream(body => body.WriteAsync("id\n"u8.ToArray()).AsTask(), "text/csv")));
+            group.MapPost("/stops", (HttpContext context) => RunAfterTimeout(context, _ => Task.Delay(Timeout.InfiniteTimeSpan, context.RequestAborted)));
         },
         services => services.AddEndpointLocking().AddRequestTimeouts());
 
-    private T AfterTimeout<T>(HttpContext context, Func<int, T> result)
+    private T RunAfterTimeout<T>(HttpContext context, Func<int, T> createResult)
     {
         context.TriggerTimeout();
-        return result(++_runs);
+        _runs++;
+        return createResult(_runs);
     }
 }

@@ -24,7 +24,7 @@ public sealed class TwinEndpointTests : IDisposable
         });
 
         foreach (var (host, expectedBody) in new[] { ("billing", "Run 1"), ("shipping", "Run 2"), ("billing-2", "Run 1"), ("shipping", "Run 2") })
-            (await app.Http.PostWithAsync("events", null, $"Host: {host}.test").TextAsync()).ShouldBe(expectedBody);
+            (await app.Http.PostWithAsync("events", content: null, $"Host: {host}.test").TextAsync()).ShouldBe(expectedBody);
     }
 
     [Fact]
@@ -33,10 +33,15 @@ public sealed class TwinEndpointTests : IDisposable
         await using var before = await StartAsync(app => Map(app, "plain", "csv"));
         await using var after = await StartAsync(app => Map(app, "csv", "plain"));
 
-        foreach (var (app, type, expectedBody) in new[] { (before, "plain", "Run 1"), (before, "csv", "Run 2"), (after, "plain", "Run 1"), (after, "csv", "Run 2") })
+        var requests = new[] { (before, "plain", "Run 1"), (before, "csv", "Run 2"), (after, "plain", "Run 1"), (after, "csv", "Run 2") };
+        foreach (var (app, type, expectedBody) in requests)
             (await app.Http.PostWithAsync("events", new StringContent("7", null, $"text/{type}")).TextAsync()).ShouldBe(expectedBody);
 
-        void Map(WebApplication app, params string[] types) => Array.ForEach(types, type => app.MapPost("/events", Run).RequireIdempotency().Accepts<string>($"text/{type}"));
+        void Map(WebApplication app, params string[] types)
+        {
+            foreach (var type in types)
+                app.MapPost("/events", Run).RequireIdempotency().Accepts<string>($"text/{type}");
+        }
     }
 
     [Fact]
@@ -50,7 +55,7 @@ public sealed class TwinEndpointTests : IDisposable
 
         await app.Http.PostAsync("events", ["a"]).TextAsync();
 
-        app.Logs.Lines.ShouldContain(line => line.Id == 17 && line.Text.Contains("WithName", StringComparison.Ordinal));
+        app.Logs.Lines.ShouldContain(line => line.Id == LogEventIds.IndistinguishableEndpoints && line.Text.Contains("WithName", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -87,7 +92,11 @@ public sealed class TwinEndpointTests : IDisposable
     // Requests wait for the key, because the previous request's release might still be in progress.
     private Task<TestApp> StartAsync(Action<WebApplication> map, string? application = null) => IdempotentApp.StartAsync(
         map,
-        options => (options.Application, options.DefaultPolicy) = (application, new IdempotencyPolicy { Wait = Timeout.InfiniteTimeSpan }),
+        options =>
+        {
+            options.Application = application;
+            options.DefaultPolicy = new IdempotencyPolicy { Wait = Timeout.InfiniteTimeSpan };
+        },
         services => services.AddSingleton<ILockProvider>(_locks).AddSingleton(_locks.Answers));
 
     private string Run() => $"Run {++_runs}";

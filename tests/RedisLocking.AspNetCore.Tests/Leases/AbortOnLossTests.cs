@@ -14,7 +14,7 @@ public sealed class AbortOnLossTests
     {
         using var locks = new InMemoryLockProvider();
         var lease = await locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
-        var server = new Server();
+        var server = new FakeServer();
         var context = new DefaultHttpContext();
         context.Features.Set<IHttpRequestLifetimeFeature>(server);
         await using var abort = new AbortOnLoss(context, lease);
@@ -22,7 +22,7 @@ public sealed class AbortOnLossTests
 
         locks.Dispose();
 
-        (await server.SeenAtAbort.Task.WithTestTimeout()).ShouldBeTrue();
+        (await server.WasCanceledAtAbort.Task.WithTestTimeout()).ShouldBeTrue();
         server.WasAbortedOnThreadPool.ShouldBeTrue("a server logs the abort, which must not occupy a thread that signals losses");
     }
 
@@ -40,9 +40,9 @@ public sealed class AbortOnLossTests
         context.RequestAborted.ShouldBe(server.Token);
     }
 
-    private sealed class Server : IHttpRequestLifetimeFeature
+    private sealed class FakeServer : IHttpRequestLifetimeFeature
     {
-        public TaskCompletionSource<bool> SeenAtAbort { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<bool> WasCanceledAtAbort { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public CancellationToken RequestAborted { get; set; }
 
@@ -51,7 +51,7 @@ public sealed class AbortOnLossTests
         public void Abort()
         {
             WasAbortedOnThreadPool = Thread.CurrentThread.IsThreadPoolThread;
-            SeenAtAbort.TrySetResult(RequestAborted.IsCancellationRequested);
+            WasCanceledAtAbort.TrySetResult(RequestAborted.IsCancellationRequested);
         }
     }
 }

@@ -75,22 +75,22 @@ public sealed class LeaseInjectionTests
     [Fact]
     public async Task Task_that_outlives_its_request_sees_no_lease()
     {
-        var ended = new TaskCompletionSource();
-        Task<bool>? left = null;
+        var requestCompleted = new TaskCompletionSource();
+        Task<bool>? backgroundTask = null;
         await using var app = await TestApp.StartAsync(app => app.MapGet("/", (ILockLeaseAccessor accessor) =>
         {
-            left = SeesLeaseAsync(accessor);
+            backgroundTask = SeesLeaseAsync(accessor);
             return "done";
         }).RequireLock("a"));
 
         await app.Http.GetStringAsync("");
-        ended.SetResult();
+        requestCompleted.SetResult();
 
-        (await left!).ShouldBeFalse();
+        (await backgroundTask!).ShouldBeFalse();
 
         async Task<bool> SeesLeaseAsync(ILockLeaseAccessor accessor)
         {
-            await ended.Task;
+            await requestCompleted.Task;
             return accessor.Lease is not null;
         }
     }

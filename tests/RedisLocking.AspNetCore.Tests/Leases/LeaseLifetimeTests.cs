@@ -17,14 +17,14 @@ public sealed class LeaseLifetimeTests
         await using var app = await TestApp.StartAsync(app => app.MapGet("/", async (HttpContext context, ILockLease lease) =>
         {
             await lease.Lost.WaitForCancellationAsync();
-            return context.RequestAborted.IsCancellationRequested ? "aborted" : "went on";
+            return context.RequestAborted.IsCancellationRequested ? "aborted" : "continued";
         }).RequireLock("a"));
 
         var response = app.Http.GetStringAsync("");
-        await Eventually.BecomesTrueAsync(() => !app.Locks.Acquired.IsEmpty, "the lock was taken");
+        await Eventually.BecomesTrueAsync(() => !app.Locks.Acquired.IsEmpty, "the lock was acquired");
         app.Locks.Lose("a");
 
-        (await response.WithTestTimeout()).ShouldBe("went on");
+        (await response.WithTestTimeout()).ShouldBe("continued");
         app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("was lost before the request ended");
     }
 
@@ -41,7 +41,7 @@ public sealed class LeaseLifetimeTests
             onKestrel: true);
 
         var response = app.Http.GetAsync("");
-        await Eventually.BecomesTrueAsync(() => !app.Locks.Acquired.IsEmpty, "the lock was taken");
+        await Eventually.BecomesTrueAsync(() => !app.Locks.Acquired.IsEmpty, "the lock was acquired");
         app.Locks.Lose("a");
 
         await Should.ThrowAsync<HttpRequestException>(() => response.WithTestTimeout());
@@ -77,8 +77,10 @@ public sealed class LeaseLifetimeTests
         await using var locks = new InMemoryLockProvider();
         await using var app = await TestApp.StartAsync(
             app => app.MapGet("/", async (ILockLease lease) =>
-                    (await (mode is LockMode.Read ? lease.UpgradeAsync(TimeSpan.Zero) : lease.DowngradeAsync())).Name.Value)
-                .RequireLock("a", new LockPolicy { Mode = mode }),
+            {
+                var newLease = mode is LockMode.Read ? await lease.UpgradeAsync(TimeSpan.Zero) : await lease.DowngradeAsync();
+                return newLease.Name.Value;
+            }).RequireLock("a", new LockPolicy { Mode = mode }),
             services: services => services.AddSingleton<ILockProvider>(locks));
 
         (await app.Http.GetStringAsync("")).ShouldBe("a");
@@ -103,17 +105,18 @@ public sealed class LeaseLifetimeTests
     public async Task Client_that_disconnects_while_waiting_leaves_the_queue()
     {
         await using var app = await TestApp.StartAsync(
-            app => app.MapGet("/", (string who) => who).RequireLock("a", new LockPolicy { Wait = Timeout.InfiniteTimeSpan }), onKestrel: true);
+            app => app.MapGet("/", (string caller) => caller).RequireLock("a", new LockPolicy { Wait = Timeout.InfiniteTimeSpan }), onKestrel: true);
         var held = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
         using var disconnect = new CancellationTokenSource();
-        var first = app.Http.GetStringAsync("?who=first", disconnect.Token);
+        var first = app.Http.GetStringAsync("?caller=first", disconnect.Token);
         await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 2, "the first waited");
-        var second = app.Http.GetStringAsync("?who=second");
+        var second = app.Http.GetStringAsync("?caller=second");
         await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 3, "the second waited");
 
         await disconnect.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => first);
-        await Eventually.BecomesTrueAsync(() => app.Logs.FromLibrary(LogLevel.Debug).Any(line => line.Id == 5), "the cancellation was logged");
+        await Eventually.BecomesTrueAsync(
+            () => app.Logs.FromLibrary(LogLevel.Debug).Any(line => line.Id == LogEventIds.CanceledWhileWaiting), "the cancellation was logged");
         await held.ReleaseAsync();
 
         (await second.WithTestTimeout()).ShouldBe("second");
@@ -135,7 +138,7 @@ public sealed class LeaseLifetimeTests
             onKestrel: true);
         using var disconnect = new CancellationTokenSource();
         var response = app.Http.GetAsync("", disconnect.Token);
-        await Eventually.BecomesTrueAsync(() => !app.Locks.Acquired.IsEmpty, "the lock was taken");
+        await Eventually.BecomesTrueAsync(() => !app.Locks.Acquired.IsEmpty, "the lock was acquired");
 
         await disconnect.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => response);

@@ -9,8 +9,10 @@ internal sealed partial record BrowserForm(TestApp App, string Path, string Toke
     public static async Task<BrowserForm> OpenAsync(TestApp app, string path)
     {
         using var page = await app.Http.GetAsync(path);
-        var token = TokenField().Match(await page.Content.ReadAsStringAsync()).Groups[1].Value;
-        return new BrowserForm(app, path, token, page.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
+        var html = await page.Content.ReadAsStringAsync();
+        var token = TokenFieldRegex().Match(html).Groups[1].Value;
+        var cookie = page.Headers.GetValues("Set-Cookie").Single().Split(';')[0];
+        return new BrowserForm(app, path, token, cookie);
     }
 
     public async Task<HttpResponseMessage> SendAsync(string name)
@@ -21,5 +23,5 @@ internal sealed partial record BrowserForm(TestApp App, string Path, string Toke
     }
 
     [GeneratedRegex("__RequestVerificationToken\"[^>]* value=\"([^\"]+)")]
-    private static partial Regex TokenField();
+    private static partial Regex TokenFieldRegex();
 }

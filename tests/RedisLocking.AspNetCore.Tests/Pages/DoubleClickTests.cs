@@ -11,40 +11,44 @@ namespace RedisLocking.AspNetCore.Tests.Pages;
 [Tier.Unit]
 public sealed class DoubleClickTests
 {
-    private static readonly IdempotencyPolicy Once = new() { Key = "{form:__RequestVerificationToken}", Wait = Timeout.InfiniteTimeSpan };
+    private static readonly IdempotencyPolicy TokenAsKey = new() { Key = "{form:__RequestVerificationToken}", Wait = Timeout.InfiniteTimeSpan };
 
     [Fact]
     public async Task The_second_click_gets_the_redirect_and_the_cookie_of_the_first()
     {
-        await using var app = await StartAsync(Once);
+        await using var app = await StartAsync(TokenAsKey);
         var form = await BrowserForm.OpenAsync(app, "join");
         var seen = app.Services.GetRequiredService<SeenValue>();
         Task<HttpResponseMessage>? second = null;
-        seen.DuringHandler = () => Task.FromResult(second = form.SendAsync("ann"));
+        seen.DuringHandler = () =>
+        {
+            second = form.SendAsync("ann");
+            return Task.CompletedTask;
+        };
 
         using var first = await form.SendAsync("ann");
-        using var shown = await second!;
+        using var duplicate = await second!;
 
-        (shown.StatusCode, shown.Headers.Location, IsReplay(shown)).ShouldBe((HttpStatusCode.Redirect, first.Headers.Location, true));
-        shown.Headers.GetValues("Set-Cookie").ShouldBe(first.Headers.GetValues("Set-Cookie"));
+        (duplicate.StatusCode, duplicate.Headers.Location, IsReplay(duplicate)).ShouldBe((HttpStatusCode.Redirect, first.Headers.Location, true));
+        duplicate.Headers.GetValues("Set-Cookie").ShouldBe(first.Headers.GetValues("Set-Cookie"));
     }
 
     [Fact]
     public async Task Replayed_form_has_no_cookie_if_the_policy_excludes_it()
     {
-        await using var app = await StartAsync(Once with { ExcludedHeaders = ["Set-Cookie"] });
+        await using var app = await StartAsync(TokenAsKey with { ExcludedHeaders = ["Set-Cookie"] });
         var form = await BrowserForm.OpenAsync(app, "join");
         await form.SendAsync("ann");
 
-        using var shown = await form.SendAsync("ann");
+        using var duplicate = await form.SendAsync("ann");
 
-        (IsReplay(shown), shown.Headers.Contains("Set-Cookie")).ShouldBe((true, false));
+        (IsReplay(duplicate), duplicate.Headers.Contains("Set-Cookie")).ShouldBe((true, false));
     }
 
     [Fact]
     public async Task A_corrected_form_is_a_new_request()
     {
-        await using var app = await StartAsync(Once);
+        await using var app = await StartAsync(TokenAsKey);
         var form = await BrowserForm.OpenAsync(app, "join");
         await form.SendAsync("ann");
 
@@ -55,29 +59,29 @@ public sealed class DoubleClickTests
     [Fact]
     public async Task Another_browser_receives_neither_the_stored_response_nor_its_cookie()
     {
-        await using var app = await StartAsync(Once);
+        await using var app = await StartAsync(TokenAsKey);
         var form = await BrowserForm.OpenAsync(app, "join");
         var other = await BrowserForm.OpenAsync(app, "join");
         await form.SendAsync("ann");
 
-        using var shown = await (form with { Cookie = other.Cookie }).SendAsync("ann");
+        using var duplicate = await (form with { Cookie = other.Cookie }).SendAsync("ann");
 
-        (shown.StatusCode, shown.Headers.Contains("Set-Cookie")).ShouldBe((HttpStatusCode.BadRequest, false));
+        (duplicate.StatusCode, duplicate.Headers.Contains("Set-Cookie")).ShouldBe((HttpStatusCode.BadRequest, false));
     }
 
     [Fact]
     public async Task A_Blazor_form_is_replayed_although_antiforgery_has_read_it()
     {
         await using var app = await TestApp.StartBareAsync(
-            app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Club>().RequireIdempotency(Once),
+            app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Club>().RequireIdempotency(TokenAsKey),
             services => services.AddEndpointLocking().AddRazorComponents());
         var form = await BrowserForm.OpenAsync(app, "club");
         await form.SendAsync("chess");
 
-        using var shown = await form.SendAsync("chess");
+        using var duplicate = await form.SendAsync("chess");
 
-        IsReplay(shown).ShouldBeTrue();
-        (await shown.Content.ReadAsStringAsync()).ShouldContain("chess under club:chess");
+        IsReplay(duplicate).ShouldBeTrue();
+        (await duplicate.Content.ReadAsStringAsync()).ShouldContain("chess under club:chess");
     }
 
     [Fact]
@@ -85,15 +89,15 @@ public sealed class DoubleClickTests
     public async Task Blazor_form_with_streaming_rendering_is_replayed()
     {
         await using var app = await TestApp.StartBareAsync(
-            app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Streamed>().RequireIdempotency(Once),
+            app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Streamed>().RequireIdempotency(TokenAsKey),
             services => services.AddEndpointLocking().AddSingleton<SeenValue>().AddRazorComponents());
         var form = await BrowserForm.OpenAsync(app, "streamed");
         app.Services.GetRequiredService<SeenValue>().DuringHandler = () => Task.Delay(50);
         var first = await (await form.SendAsync("")).Content.ReadAsStringAsync();
 
-        using var shown = await form.SendAsync("");
+        using var duplicate = await form.SendAsync("");
 
-        (IsReplay(shown), await shown.Content.ReadAsStringAsync()).ShouldBe((true, first));
+        (IsReplay(duplicate), await duplicate.Content.ReadAsStringAsync()).ShouldBe((true, first));
         first.ShouldContain("joined");
     }
 
@@ -101,9 +105,10 @@ public sealed class DoubleClickTests
     public async Task A_replay_has_the_content_security_policy_of_its_body()
     {
         var nonce = 0;
-        await using var app = await StartAsync(Once, app => app.Use((context, next) =>
+        await using var app = await StartAsync(TokenAsKey, app => app.Use((context, next) =>
         {
-            context.Response.Headers.ContentSecurityPolicy = $"script-src 'nonce-{++nonce}'";
+            nonce++;
+            context.Response.Headers.ContentSecurityPolicy = $"script-src 'nonce-{nonce}'";
             return next(context);
         }));
         var form = await BrowserForm.OpenAsync(app, "join");
@@ -115,7 +120,7 @@ public sealed class DoubleClickTests
     [Fact]
     public async Task Form_above_MaxRequestBytes_returns_413_and_logs_the_option()
     {
-        await using var app = await StartAsync(Once with { MaxRequestBytes = 10 });
+        await using var app = await StartAsync(TokenAsKey with { MaxRequestBytes = 10 });
 
         (await (await BrowserForm.OpenAsync(app, "join")).SendAsync("ann")).StatusCode.ShouldBe(HttpStatusCode.RequestEntityTooLarge);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("MaxRequestBytes, which is 10");

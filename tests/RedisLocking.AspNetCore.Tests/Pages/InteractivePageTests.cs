@@ -11,15 +11,20 @@ namespace RedisLocking.AspNetCore.Tests.Pages;
 public sealed class InteractivePageTests
 {
     [Theory]
-    [InlineData("/interactive", false, 21)]
-    [InlineData("/routed", true, 22)]
+    [InlineData("/interactive", false, LogEventIds.PageIsInteractive)]
+    [InlineData("/routed", true, LogEventIds.PageMayBeInteractive)]
     [InlineData("/routed", false, null)]
     [InlineData("/static", true, null)]
     public async Task Startup_warns_if_interactive_events_might_bypass_the_lock(string route, bool hasRenderModes, int? warning)
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapRazorComponents<Club>().DisableLocking().ForRoute(route).RequireLock("a"),
-            services: services => _ = hasRenderModes ? services.AddRazorComponents().AddInteractiveServerComponents() : services.AddRazorComponents());
+            services: services =>
+            {
+                var components = services.AddRazorComponents();
+                if (hasRenderModes)
+                    components.AddInteractiveServerComponents();
+            });
 
         app.Logs.FromLibrary(LogLevel.Warning).Select(line => (int?)line.Id).SingleOrDefault().ShouldBe(warning);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldAllBe(line => line.Text.Contains(nameof(InteractivePageTests)) && line.Text.Contains("TryAcquireAsync"));

@@ -12,7 +12,7 @@ public sealed class JoinModel(SeenValue seen) : PageModel
 
     public async Task<IActionResult> OnPostAsync()
     {
-        await seen.NoteAsync(Name);
+        await seen.RecordAsync(Name);
         Response.Cookies.Append("member", Name!);
         return RedirectToPage();
     }

@@ -39,9 +39,9 @@ public sealed class PageTests(TestBrowser browser)
         (await app.Http.GetStringAsync("edit/7")).Trim().ShouldBe("shown");
         using var head = await app.Http.SendAsync(new HttpRequestMessage(HttpMethod.Head, "edit/7"));
         head.StatusCode.ShouldBe(HttpStatusCode.OK);
-        using var rejected = await app.Http.PostAsync("edit/7", null);
+        using var rejected = await app.Http.PostAsync("edit/7", content: null);
         rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
-        using var saved = await app.Http.PostAsync("edit/8", null);
+        using var saved = await app.Http.PostAsync("edit/8", content: null);
         (await saved.Content.ReadAsStringAsync()).Trim().ShouldBe("saved");
     }
 

@@ -11,5 +11,5 @@ public sealed class SpelledModel(SeenValue seen) : PageModel
     [BindProperty]
     public AllTypes Input { get; set; } = new();
 
-    public Task OnPostAsync() => seen.NoteAsync(ModelState.IsValid ? Input.Only() : null);
+    public Task OnPostAsync() => seen.RecordAsync(ModelState.IsValid ? Input.GetSingleValue() : null);
 }

@@ -9,10 +9,10 @@ namespace RedisLocking.AspNetCore.Tests.Rejections;
 [Tier.Unit]
 public sealed class AcceptedContentTests
 {
-    private const string Browser = "text/html,application/xhtml+xml,application/xml;q=0.9,image/webp,*/*;q=0.8";
+    private const string BrowserAcceptHeader = "text/html,application/xhtml+xml,application/xml;q=0.9,image/webp,*/*;q=0.8";
 
     [Theory]
-    [InlineData(Browser, "text/html")]
+    [InlineData(BrowserAcceptHeader, "text/html")]
     [InlineData("text/html, */*; q=0.01", "text/html")]
     [InlineData("application/json;q=0.5, text/html", "text/html")]
     [InlineData(null, "application/problem+json")]
@@ -42,7 +42,7 @@ public sealed class AcceptedContentTests
             return ValueTask.CompletedTask;
         });
 
-        using var response = await PostAsync(app, Browser);
+        using var response = await PostAsync(app, BrowserAcceptHeader);
 
         (await response.Content.ReadAsStringAsync()).ShouldContain("<h1>&lt;script&gt;alert(1)&lt;/script&gt;</h1>");
     }
@@ -62,12 +62,12 @@ public sealed class AcceptedContentTests
             services => services.AddLocking());
         await using var held = await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero);
 
-        using var response = await PostAsync(app, Browser);
-        using var program = await PostAsync(app, "application/json");
+        using var response = await PostAsync(app, BrowserAcceptHeader);
+        using var jsonResponse = await PostAsync(app, "application/json");
 
         response.StatusCode.ShouldBe(HttpStatusCode.Conflict);
         (await response.Content.ReadAsStringAsync()).ShouldBe("The shop's page for 409");
-        await program.ProblemAsync(HttpStatusCode.Conflict);
+        await jsonResponse.ProblemAsync(HttpStatusCode.Conflict);
     }
 
     private static async Task<TestApp> StartAsync(Action<LockingOptions>? locking = null)

@@ -19,7 +19,7 @@ public sealed class RejectionTests
         await using var app = await StartAsync();
         await using var held = await app.Locks.Mutex($"order:{Secret}").AcquireAsync(TimeSpan.Zero);
 
-        using var response = await app.Http.PostAsync($"orders/{Secret}", null);
+        using var response = await app.Http.PostAsync($"orders/{Secret}", content: null);
 
         await response.ProblemAsync(HttpStatusCode.Conflict);
         response.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(1));
@@ -32,12 +32,12 @@ public sealed class RejectionTests
         await using var app = await StartAsync();
         app.Locks.IsDown = true;
 
-        using var response = await app.Http.PostAsync($"orders/{Secret}", null);
+        using var response = await app.Http.PostAsync($"orders/{Secret}", content: null);
 
         await response.ProblemAsync(HttpStatusCode.ServiceUnavailable);
         response.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(1));
         (await response.Content.ReadAsStringAsync()).ShouldNotContain(Secret);
-        app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Id.ShouldBe(2);
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Id.ShouldBe(LogEventIds.RejectedAsUnavailable);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class RejectionTests
             services.AddProblemDetails(options => options.CustomizeProblemDetails = context => context.ProblemDetails.Extensions["node"] = "n1"));
         await using var held = await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero);
 
-        using var response = await app.Http.PostAsync("orders/7", null);
+        using var response = await app.Http.PostAsync("orders/7", content: null);
 
         (await response.ProblemAsync(HttpStatusCode.Conflict)).GetProperty("node").GetString().ShouldBe("n1");
     }
@@ -98,7 +98,7 @@ public sealed class RejectionTests
         await using var app = await StartAsync(locking => locking.RejectionStatusCode = StatusCodes.Status423Locked);
         await using var held = await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero);
 
-        using var response = await app.Http.PostAsync("orders/7", null);
+        using var response = await app.Http.PostAsync("orders/7", content: null);
 
         response.StatusCode.ShouldBe(HttpStatusCode.Locked);
         response.Content.Headers.ContentType!.MediaType.ShouldBe("application/problem+json");
@@ -118,14 +118,14 @@ public sealed class RejectionTests
 
         await using (await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero))
         {
-            using var conflict = await app.Http.PostAsync("orders/7", null);
+            using var conflict = await app.Http.PostAsync("orders/7", content: null);
             (await conflict.ProblemAsync(HttpStatusCode.Conflict)).GetProperty("type").GetString().ShouldBe("urn:mine");
             conflict.Headers.GetValues("X-Rejected").ShouldBe(["yes"]);
         }
 
-        await app.Http.PostAsync("orders/%7D", null);
+        await app.Http.PostAsync("orders/%7D", content: null);
         app.Locks.IsDown = true;
-        await app.Http.PostAsync("orders/7", null);
+        await app.Http.PostAsync("orders/7", content: null);
 
         reasons.ShouldBe([(LockRejectionReason.Conflict, 409, 1), (LockRejectionReason.InvalidRequest, 400, null), (LockRejectionReason.Unavailable, 503, 1)]);
     }
@@ -140,7 +140,7 @@ public sealed class RejectionTests
         });
         await using var held = await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero);
 
-        using var response = await app.Http.PostAsync("orders/7", null);
+        using var response = await app.Http.PostAsync("orders/7", content: null);
 
         response.StatusCode.ShouldBe(HttpStatusCode.TooManyRequests);
         (await response.Content.ReadAsStringAsync()).ShouldBe("later");
@@ -158,7 +158,7 @@ public sealed class RejectionTests
             pipeline =>
             {
                 pipeline.UseExceptionHandler();
-                pipeline.MapGet("/", string () => throw Failure(kind));
+                pipeline.MapGet("/", string () => throw CreateException(kind));
             },
             services => services.AddLocking().AddProblemDetails());
 
@@ -169,7 +169,7 @@ public sealed class RejectionTests
         (await response.Content.ReadAsStringAsync()).ShouldNotContain(Secret);
     }
 
-    private static Exception Failure(string kind) => kind switch
+    private static Exception CreateException(string kind) => kind switch
     {
         "conflict" => new LockConflictException(Secret, TimeSpan.Zero),
         "unavailable" => new LockUnavailableException(Secret, Secret),

@@ -87,23 +87,26 @@ public sealed class DeferredFlushTests
     [InlineData("writes to the stream, synchronously")]
     [InlineData("fills the pipe")]
     [InlineData("sends a file")]
-    [InlineData("says that it is one")]
-    public async Task Deferred_flush_is_sent_immediately_when_the_endpoint_writes_more(string how)
+    [InlineData("disables buffering")]
+    public async Task Deferred_flush_is_sent_immediately_when_the_endpoint_writes_more(string writeMethod)
     {
         var resume = new TaskCompletionSource();
         await using var app = await StartAsync(async context =>
         {
             context.Features.Get<IHttpBodyControlFeature>()!.AllowSynchronousIO = true;
             await context.Response.WriteAsync("one ");
-            await ContinueWritingAsync(context, how);
+            await ContinueWritingAsync(context, writeMethod);
             await resume.Task;
             await context.Response.WriteAsync("three");
         });
 
         var headers = app.Http.GetAsync("", HttpCompletionOption.ResponseHeadersRead);
 
-        var second = how is "says that it is one" ? "" : "two ";
-        await AssertStreamedAsync(headers, "one " + (how is "fills the pipe" ? "" : second), resume, (how is "fills the pipe" ? second : "") + "three");
+        var second = writeMethod is "disables buffering" ? "" : "two ";
+        var isSecondFlushed = writeMethod is not "fills the pipe";
+        var beforeResume = isSecondFlushed ? $"one {second}" : "one ";
+        var afterResume = isSecondFlushed ? "three" : $"{second}three";
+        await AssertStreamedAsync(headers, beforeResume, resume, afterResume);
     }
 
     [Fact]
@@ -203,9 +206,9 @@ public sealed class DeferredFlushTests
         seen.ShouldBe("\"some text\"");
     }
 
-    private static async Task ContinueWritingAsync(HttpContext context, string how)
+    private static async Task ContinueWritingAsync(HttpContext context, string writeMethod)
     {
-        switch (how)
+        switch (writeMethod)
         {
             case "writes":
                 await context.Response.WriteAsync("two ");
@@ -236,9 +239,9 @@ public sealed class DeferredFlushTests
     {
         using var response = await headers.WithTestTimeout();
         await using var body = await response.Content.ReadAsStreamAsync();
-        var begin = new byte[first.Length];
-        await body.ReadExactlyAsync(begin).AsTask().WithTestTimeout();
-        Encoding.UTF8.GetString(begin).ShouldBe(first);
+        var start = new byte[first.Length];
+        await body.ReadExactlyAsync(start).AsTask().WithTestTimeout();
+        Encoding.UTF8.GetString(start).ShouldBe(first);
         resume.SetResult();
         (await new StreamReader(body).ReadToEndAsync().WithTestTimeout()).ShouldBe(rest);
     }

@@ -17,11 +17,11 @@ namespace RedisLocking.AspNetCore.Tests.Responses;
 [Tier.Unit]
 public sealed class DeferredResponseTests
 {
-    private const int Large = 300_000;
+    private const int LargeLength = 300_000;
 
     private static readonly string[] HttpVersions = ["1.1", "2.0"];
 
-    private static readonly byte[] LargeBytes = [.. Enumerable.Range(0, Large).Select(index => (byte)('a' + (index % 26)))];
+    private static readonly byte[] LargeBytes = [.. Enumerable.Range(0, LargeLength).Select(index => (byte)('a' + (index % 26)))];
 
     public static TheoryData<string, string> Writers => new(Handlers.Keys.SelectMany(writer => HttpVersions.Select(version => (writer, version))));
 
@@ -58,26 +58,26 @@ public sealed class DeferredResponseTests
         },
         ["length, large, to the pipe"] = async context =>
         {
-            context.Response.ContentLength = Large;
+            context.Response.ContentLength = LargeLength;
             await context.Response.BodyWriter.WriteAsync(LargeBytes);
             await context.Response.BodyWriter.CompleteAsync();
         },
         ["length, large, one piece of the pipe"] = async context =>
         {
-            context.Response.ContentLength = Large;
-            LargeBytes.CopyTo(context.Response.BodyWriter.GetMemory(Large));
-            context.Response.BodyWriter.Advance(Large);
+            context.Response.ContentLength = LargeLength;
+            LargeBytes.CopyTo(context.Response.BodyWriter.GetMemory(LargeLength));
+            context.Response.BodyWriter.Advance(LargeLength);
             await context.Response.BodyWriter.FlushAsync();
         },
         ["length, large, synchronously"] = context =>
         {
             context.Features.Get<IHttpBodyControlFeature>()!.AllowSynchronousIO = true;
-            context.Response.ContentLength = Large;
+            context.Response.ContentLength = LargeLength;
             context.Response.Body.Write(LargeBytes);
             context.Response.Body.Flush();
             return Task.CompletedTask;
         },
-        ["length, by the old pattern"] = async context =>
+        ["length, with BeginWrite"] = async context =>
         {
             context.Response.ContentLength = 9;
             await Task.Factory.FromAsync(context.Response.Body.BeginWrite, context.Response.Body.EndWrite, "some text"u8.ToArray(), 0, 9, null);
@@ -89,7 +89,7 @@ public sealed class DeferredResponseTests
             await context.Response.WriteAsync("text");
             await context.Response.Body.FlushAsync();
         },
-        ["completed by hand"] = async context =>
+        ["completed explicitly"] = async context =>
         {
             await context.Response.WriteAsync("some text");
             await context.Response.CompleteAsync();
@@ -103,7 +103,7 @@ public sealed class DeferredResponseTests
                 File.Delete(file);
                 return Task.CompletedTask;
             });
-            context.Response.ContentLength = Large;
+            context.Response.ContentLength = LargeLength;
             await context.Response.SendFileAsync(file);
         },
         ["file of unknown length"] = async context =>
@@ -126,7 +126,7 @@ public sealed class DeferredResponseTests
     {
         var release = new TaskCompletionSource();
         await using var app = await StartAsync(writer, version, locked: true);
-        await using var free = await StartAsync(writer, version, locked: false);
+        await using var unlocked = await StartAsync(writer, version, locked: false);
         app.Locks.ReleaseGate = release.Task;
 
         var response = ReadAsync(app.Http, HttpMethod.Get, version);
@@ -135,7 +135,7 @@ public sealed class DeferredResponseTests
         response.IsCompleted.ShouldBeFalse();
         release.SetResult();
 
-        (await response.WithTestTimeout()).ShouldBe(await ReadAsync(free.Http, HttpMethod.Get, version).WithTestTimeout());
+        (await response.WithTestTimeout()).ShouldBe(await ReadAsync(unlocked.Http, HttpMethod.Get, version).WithTestTimeout());
     }
 
     [Theory]
@@ -191,7 +191,7 @@ public sealed class DeferredResponseTests
     {
         var resume = new TaskCompletionSource();
         await using var app = await TestApp.StartAsync(
-            app => app.MapGet("/", () => TypedResults.ServerSentEvents(EventsAsync(resume.Task))).RequireLock("a"), onKestrel: true);
+            app => app.MapGet("/", () => TypedResults.ServerSentEvents(StreamEventsAsync(resume.Task))).RequireLock("a"), onKestrel: true);
 
         using var response = await app.Http.GetAsync("", HttpCompletionOption.ResponseHeadersRead).WithTestTimeout();
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync());
@@ -250,7 +250,7 @@ public sealed class DeferredResponseTests
         }
     }
 
-    private static async IAsyncEnumerable<string> EventsAsync(Task resume)
+    private static async IAsyncEnumerable<string> StreamEventsAsync(Task resume)
     {
         yield return "one";
         await resume;

@@ -7,7 +7,7 @@ namespace RedisLocking.AspNetCore.Tests.Servers;
 /// <summary>Runs RedisLocking.TestApi in a separate process. It exits when its standard input closes, so it can't outlive the tests.</summary>
 internal sealed class ApiProcess : IAsyncDisposable
 {
-    private static readonly string Assembly =
+    private static readonly string AssemblyPath =
         typeof(ApiProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(attribute => attribute.Key == "TestApi").Value!;
 
     private readonly Process _process;
@@ -18,11 +18,18 @@ internal sealed class ApiProcess : IAsyncDisposable
 
     public static async Task<ApiProcess> StartAsync(RedisServer redis, params string[] extraArguments)
     {
-        var start = new ProcessStartInfo("dotnet", [Assembly, redis.ConnectionString, .. extraArguments]) { RedirectStandardInput = true, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("dotnet", [AssemblyPath, redis.ConnectionString, .. extraArguments])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        };
         RunningTest.RequireTier(TestTier.System, "starts a program");
         var api = new ApiProcess(Process.Start(start)!);
-        api.Http.BaseAddress = new Uri(
-            await api._process.StandardOutput.ReadLineAsync().WithTestTimeout() ?? throw new InvalidOperationException("The API process has exited."));
+        var address = await api._process.StandardOutput.ReadLineAsync().WithTestTimeout();
+        if (address is null)
+            throw new InvalidOperationException("The API process has exited.");
+
+        api.Http.BaseAddress = new Uri(address);
         return api;
     }
 

@@ -25,7 +25,7 @@ public sealed class OutageTests
 
         await closed.ProblemAsync(HttpStatusCode.ServiceUnavailable);
         open.StatusCode.ShouldBe(HttpStatusCode.OK);
-        app.Logs.FromLibrary(LogLevel.Warning).Select(line => line.Id).ShouldBe([2, 3]);
+        app.Logs.FromLibrary(LogLevel.Warning).Select(line => line.Id).ShouldBe([LogEventIds.RejectedAsUnavailable, LogEventIds.ProceedsWithoutLock]);
     }
 
     [Fact]

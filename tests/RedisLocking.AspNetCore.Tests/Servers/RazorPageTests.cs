@@ -16,7 +16,7 @@ public sealed class RazorPageTests(RedisServerFixture redis)
         var responses = new[] { api.Http.GetAsync(_path), api.Http.GetAsync(_path) };
 
         using var rejected = await (await Task.WhenAny(responses)).WithTestTimeout();
-        await api.Http.PostAsync("open-gate", null);
+        await api.Http.PostAsync("open-gate", content: null);
         var served = (await Task.WhenAll(responses).WithTestTimeout()).Single(response => response != rejected);
 
         rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
@@ -28,7 +28,7 @@ public sealed class RazorPageTests(RedisServerFixture redis)
     public async Task A_page_whose_model_is_locked_does_not_run_without_the_middleware()
     {
         await using var api = await ApiProcess.StartAsync(redis.Server, "unlocked");
-        await api.Http.PostAsync("open-gate", null);
+        await api.Http.PostAsync("open-gate", content: null);
 
         using var response = await api.Http.GetAsync(_path).WithTestTimeout();
 

@@ -10,40 +10,40 @@ namespace RedisLocking.AspNetCore.Tests.Servers;
 [Tier.System]
 public sealed class TwoInstancesTests(RedisServerFixture redis) : IAsyncLifetime
 {
-    private const int Requests = 500;
+    private const int RequestCount = 500;
 
     private readonly string _id = Guid.NewGuid().ToString("N");
-    private ApiProcess[] _servers = [];
+    private ApiProcess[] _instances = [];
 
     public async ValueTask InitializeAsync() =>
-        _servers = await Task.WhenAll(ApiProcess.StartAsync(redis.Server), ApiProcess.StartAsync(redis.Server));
+        _instances = await Task.WhenAll(ApiProcess.StartAsync(redis.Server), ApiProcess.StartAsync(redis.Server));
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var server in _servers)
-            await server.DisposeAsync();
+        foreach (var instance in _instances)
+            await instance.DisposeAsync();
     }
 
     [Fact]
     public async Task One_of_500_concurrent_requests_succeeds_and_the_others_receive_409()
     {
-        var requests = Enumerable.Range(0, Requests).Select(number => Server(number).PostAsync($"gated/{_id}", null)).ToArray();
+        var requests = Enumerable.Range(0, RequestCount).Select(number => GetClient(number).PostAsync($"gated/{_id}", content: null)).ToArray();
         await Eventually.BecomesTrueAsync(
-            () => requests.Count(request => request.IsCompleted) == Requests - 1, "all but one completed", TimeSpan.FromMinutes(2));
-        foreach (var server in _servers)
-            await server.Http.PostAsync("open-gate", null);
+            () => requests.Count(request => request.IsCompleted) == RequestCount - 1, "all but one completed", TimeSpan.FromMinutes(2));
+        foreach (var instance in _instances)
+            await instance.Http.PostAsync("open-gate", content: null);
 
         var responses = await Task.WhenAll(requests);
         responses.Count(response => response.StatusCode == HttpStatusCode.OK).ShouldBe(1);
         var conflicts = responses.Where(response => response.StatusCode == HttpStatusCode.Conflict).ToArray();
-        conflicts.Length.ShouldBe(Requests - 1);
+        conflicts.Length.ShouldBe(RequestCount - 1);
         conflicts.ShouldAllBe(response => response.Headers.RetryAfter!.Delta == TimeSpan.FromSeconds(1));
     }
 
     [Fact]
     public async Task All_500_concurrent_requests_succeed_one_at_a_time_if_they_wait()
     {
-        var responses = await Task.WhenAll(Enumerable.Range(0, Requests).Select(number => Server(number).PostAsync($"in-turn/{_id}", null)));
+        var responses = await Task.WhenAll(Enumerable.Range(0, RequestCount).Select(number => GetClient(number).PostAsync($"in-turn/{_id}", content: null)));
 
         responses.ShouldAllBe(response => response.StatusCode == HttpStatusCode.OK);
     }
@@ -53,10 +53,10 @@ public sealed class TwoInstancesTests(RedisServerFixture redis) : IAsyncLifetime
     {
         for (var number = 0; number < 1_000; number++)
         {
-            using var response = await Server(number).PostAsJsonAsync("names", new { name = _id });
+            using var response = await GetClient(number).PostAsJsonAsync("names", new { name = _id });
             response.StatusCode.ShouldBe(HttpStatusCode.OK, $"request {number}");
         }
     }
 
-    private HttpClient Server(int number) => _servers[number % _servers.Length].Http;
+    private HttpClient GetClient(int number) => _instances[number % _instances.Length].Http;
 }

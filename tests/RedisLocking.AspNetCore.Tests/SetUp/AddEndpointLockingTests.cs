@@ -14,7 +14,7 @@ namespace RedisLocking.AspNetCore.Tests.SetUp;
 [Tier.Unit]
 public sealed class AddEndpointLockingTests
 {
-    private static string Held => $"{new LockLeaseAccessor().Lease?.Name}";
+    private static string HeldLockName => $"{new LockLeaseAccessor().Lease?.Name}";
 
     [Theory]
     [InlineData("routing")]
@@ -29,8 +29,15 @@ public sealed class AddEndpointLockingTests
         await using var app = await StartAsync(app =>
         {
             foreach (var name in middleware.Split(' '))
-                _ = name switch { "routing" => app.UseRouting(), "locking" => app.UseLocking(), _ => app.UseIdempotency() };
-            app.MapPost("/", [Locked("a"), Idempotent] () => $"{Held} {++runs}");
+            {
+                if (name is "routing")
+                    app.UseRouting();
+                else if (name is "locking")
+                    app.UseLocking();
+                else
+                    app.UseIdempotency();
+            }
+            app.MapPost("/", [Locked("a"), Idempotent] () => $"{HeldLockName} {++runs}");
         });
 
         (await (await app.Http.PostAsync("", ["key"])).Content.ReadAsStringAsync()).ShouldBe("a 1");
@@ -49,7 +56,7 @@ public sealed class AddEndpointLockingTests
                 context.User = new ClaimsPrincipal(new ClaimsIdentity([new Claim("sub", "ada")], "test"));
                 return next(context);
             });
-            app.MapGet("/", [Locked("user:{claim:sub}")] () => Held);
+            app.MapGet("/", [Locked("user:{claim:sub}")] () => HeldLockName);
         });
 
         (await app.Http.GetStringAsync("")).ShouldBe("user:ada");
@@ -63,7 +70,7 @@ public sealed class AddEndpointLockingTests
             app.UseLocking().Use(async (context, next) =>
             {
                 await next(context);
-                await context.Response.WriteAsync($"committed under {Held}");
+                await context.Response.WriteAsync($"committed under {HeldLockName}");
             });
             app.MapGet("/", [Locked("a")] () => { });
         });
@@ -81,10 +88,10 @@ public sealed class AddEndpointLockingTests
             app =>
             {
                 app.UseExceptionHandler("/error");
-                app.MapGet("/short-circuit", [Locked("short")] () => Held).ShortCircuit();
+                app.MapGet("/short-circuit", [Locked("short")] () => HeldLockName).ShortCircuit();
                 app.MapFallbackToController(nameof(FallbackController.Show), "Fallback");
                 app.Map("/fails", [Locked("a", Methods = ["POST"])] string () => throw new FormatException());
-                app.Map("/error", [Locked("error")] () => Held);
+                app.Map("/error", [Locked("error")] () => HeldLockName);
             },
             services => services.AddControllers().AddApplicationPart(typeof(FallbackController).Assembly));
 
@@ -118,16 +125,16 @@ public sealed class AddEndpointLockingTests
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 0)]
-    public async Task Startup_warns_about_an_idempotency_store_that_is_never_read(bool isAnswerStore, int warnings)
+    public async Task Startup_warns_about_an_idempotency_store_that_is_never_read(bool isRegisteredAsStore, int warnings)
     {
         using var locks = new InMemoryLockProvider();
-        var own = new FailingResponseStore(locks.Answers, isOutage: false);
+        var customStore = new FailingResponseStore(locks.Answers, isOutage: false);
         await using var app = await StartAsync(
-            app => app.MapPost("/", [Idempotent] () => ""), services => services.AddSingleton(own).AddSingleton(isAnswerStore ? own : locks.Answers));
+            app => app.MapPost("/", [Idempotent] () => ""),
+            services => services.AddSingleton(customStore).AddSingleton(isRegisteredAsStore ? customStore : locks.Answers));
 
-        app.Logs.Lines
-            .Count(line => line.Text.Contains("AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<FailingResponseStore>())", StringComparison.Ordinal))
-            .ShouldBe(warnings);
+        const string Remedy = "AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<FailingResponseStore>())";
+        app.Logs.Lines.Count(line => line.Text.Contains(Remedy, StringComparison.Ordinal)).ShouldBe(warnings);
     }
 
     [Fact]
@@ -142,13 +149,13 @@ public sealed class AddEndpointLockingTests
     [Fact]
     public async Task Only_idempotent_endpoints_require_an_idempotency_store()
     {
-        await using var app = await StartAsync(app => app.MapGet("/", [Locked("a")] () => Held), WithoutStore);
+        await using var app = await StartAsync(app => app.MapGet("/", [Locked("a")] () => HeldLockName), RemoveStore);
 
         (await app.Http.GetStringAsync("")).ShouldBe("a");
-        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapPost("/", [Idempotent] () => ""), WithoutStore)))
+        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapPost("/", [Idempotent] () => ""), RemoveStore)))
             .Message.ShouldContain("needs an IAnswerStore");
 
-        static void WithoutStore(IServiceCollection services) => services.RemoveAll<IAnswerStore>();
+        static void RemoveStore(IServiceCollection services) => services.RemoveAll<IAnswerStore>();
     }
 
     private static Task<TestApp> StartAsync(Action<WebApplication> pipeline, Action<IServiceCollection>? configureServices = null) =>

@@ -9,7 +9,7 @@ using RedisLocking.AspNetCore.Tests.Values;
 
 namespace RedisLocking.AspNetCore.Tests.SetUp;
 
-/// <summary>The startup checks share one build of the endpoints with routing.</summary>
+/// <summary>Verifies that the startup checks share one build of the endpoints with routing.</summary>
 [Tier.Unit]
 public sealed class EndpointBuildTests
 {
@@ -30,7 +30,7 @@ public sealed class EndpointBuildTests
             app.MapPost("orders/{id}", handler).Add(endpoint => routes.Add(((RouteEndpointBuilder)endpoint).RoutePattern.RawText));
         });
 
-        (await app.Http.PostAsync("orders/7", null).TextAsync()).ShouldBe("ran");
+        (await app.Http.PostAsync("orders/7", content: null).TextAsync()).ShouldBe("ran");
 
         routes.ShouldBe(["orders/{id}"]);
     }
@@ -51,8 +51,8 @@ public sealed class EndpointBuildTests
         root.MapPost("late", () => "root");
         group.MapPost("late", () => "group");
 
-        (await app.Http.PostAsync("late", null).TextAsync()).ShouldBe("root");
-        (await app.Http.PostAsync("group/late", null).TextAsync()).ShouldBe("group");
+        (await app.Http.PostAsync("late", content: null).TextAsync()).ShouldBe("root");
+        (await app.Http.PostAsync("group/late", content: null).TextAsync()).ShouldBe("group");
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class EndpointBuildTests
             app => app.MapPost("own", () => "own"),
             services => services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter, MappingFilter>()));
 
-        (await app.Http.PostAsync("added", null).TextAsync()).ShouldBe("added");
+        (await app.Http.PostAsync("added", content: null).TextAsync()).ShouldBe("added");
         app.Services.GetRequiredService<EndpointDataSource>().Endpoints.Count.ShouldBe(2);
     }
 
@@ -97,7 +97,7 @@ public sealed class EndpointBuildTests
         });
 
         (await app.Http.PostJsonAsync("second/users", Ann).TextAsync()).ShouldBe("/second");
-        app.Logs.FromLibrary(LogLevel.Information).ShouldHaveSingleItem().Id.ShouldBe(28);
+        app.Logs.FromLibrary(LogLevel.Information).ShouldHaveSingleItem().Id.ShouldBe(LogEventIds.UncheckedPlaceholders);
     }
 
     private static void MapBranch(IApplicationBuilder app, string path) => app.Map(path, branch =>

@@ -19,17 +19,17 @@ public sealed class ClientDisconnectTests
     [InlineData("large json", "commit")]
     [InlineData("error", "rollback")]
     [InlineData("cancellation", "rollback")]
-    [InlineData("work in the answer", "rollback")]
+    [InlineData("work in the response", "rollback")]
     [InlineData("abort", "rollback")]
-    public async Task Handler_result_after_a_client_disconnect_determines_the_commit(string end, string outcome)
+    public async Task Handler_result_after_a_client_disconnect_determines_the_commit(string handlerResult, string outcome)
     {
         using var client = new CancellationTokenSource();
         await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] async (HttpContext context, CancellationToken aborted) =>
         {
             await DisconnectAsync(client, aborted);
-            if (end is "abort")
+            if (handlerResult is "abort")
                 context.Abort();
-            return end switch
+            return handlerResult switch
             {
                 "redirect" => Results.Redirect("/"),
                 "text" => Results.Text("Welcome"),
@@ -37,12 +37,12 @@ public sealed class ClientDisconnectTests
                 "large json" => Results.Ok(Enumerable.Range(0, 100_000).ToArray()),
                 "error" => Results.BadRequest(),
                 "cancellation" => throw new OperationCanceledException(aborted),
-                "work in the answer" => Results.Ok(WorkAsync(CancellationToken.None)),
+                "work in the response" => Results.Ok(WorkAsync(CancellationToken.None)),
                 _ => Results.Empty,
             };
         }));
 
-        (await StepsAsync(app, client)).ShouldBe($"begin, guard a, {outcome}");
+        (await SendAndGetStepsAsync(app, client)).ShouldBe($"begin, guard a, {outcome}");
     }
 
     [Theory]
@@ -59,7 +59,7 @@ public sealed class ClientDisconnectTests
             }),
             services => services.Add(new ServiceCollection().AddInMemoryLocking().Single(service => service.ServiceType == typeof(IMessageLocks))));
 
-        (await StepsAsync(app, client)).ShouldBe($"begin, guard a, {outcome}");
+        (await SendAndGetStepsAsync(app, client)).ShouldBe($"begin, guard a, {outcome}");
     }
 
     private static async Task DisconnectAsync(CancellationTokenSource client, CancellationToken aborted)
@@ -74,7 +74,7 @@ public sealed class ClientDisconnectTests
         await Task.Delay(Timeout.Infinite, cancellationToken);
     }
 
-    private static async Task<string> StepsAsync(TestApp app, CancellationTokenSource client)
+    private static async Task<string> SendAndGetStepsAsync(TestApp app, CancellationTokenSource client)
     {
         await ((Task)app.Http.PostAsync("", content: null, client.Token))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

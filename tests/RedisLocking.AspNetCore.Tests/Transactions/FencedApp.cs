@@ -25,7 +25,11 @@ internal static class FencedApp
             {
                 collection.AddSingleton(provider => new RecordedDatabase(((FakeLockProvider)provider.GetRequiredService<ILockProvider>()).ResponseStore));
                 collection.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<RecordedDatabase>());
-                _ = withMiddleware ? collection.AddIdempotency() : collection.AddEndpointLocking();
+                if (withMiddleware)
+                    collection.AddIdempotency();
+                else
+                    collection.AddEndpointLocking();
+
                 services?.Invoke(collection);
             },
             onKestrel: true);

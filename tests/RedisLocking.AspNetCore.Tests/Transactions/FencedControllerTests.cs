@@ -41,10 +41,10 @@ public sealed class FencedControllerTests
     {
         await using var app = await StartAsync();
 
-        using var kept = await app.Http.PostAsync("value", ["k"]);
-        using var plain = await app.Http.PostAsync("value", []);
+        using var withKey = await app.Http.PostAsync("value", ["k"]);
+        using var withoutKey = await app.Http.PostAsync("value", []);
 
-        (kept.Headers.Location!.AbsolutePath, plain.Headers.Location!.AbsolutePath, await plain.Content.ReadAsStringAsync())
+        (withKey.Headers.Location!.AbsolutePath, withoutKey.Headers.Location!.AbsolutePath, await withoutKey.Content.ReadAsStringAsync())
             .ShouldBe(("/result", "/result", Gold));
         app.Database().Steps.ShouldBe("own, store");
     }
@@ -95,10 +95,10 @@ public sealed class FencedControllerTests
         [HttpPost("once"), Fenced, Idempotent(Policy = "once")]
         public IActionResult Once() => Ok(new Member(Rank.Gold));
 
-        [HttpPost("throws"), Fenced, Sorry]
+        [HttpPost("throws"), Fenced, ReturnOkOnException]
         public IActionResult Throws() => throw new FormatException(Request.Path);
 
-        [HttpPost("fails-later"), Fenced, Sorry, FailsAfterAction]
+        [HttpPost("fails-later"), Fenced, ReturnOkOnException, FailsAfterAction]
         public IActionResult FailsLater() => Ok();
 
         [HttpPost("result")]
@@ -127,7 +127,7 @@ public sealed class FencedControllerTests
         public override void OnActionExecuted(ActionExecutedContext context) => throw new FormatException();
     }
 
-    private sealed class SorryAttribute : ExceptionFilterAttribute
+    private sealed class ReturnOkOnExceptionAttribute : ExceptionFilterAttribute
     {
         public override void OnException(ExceptionContext context) => context.Result = new OkObjectResult("sorry");
     }

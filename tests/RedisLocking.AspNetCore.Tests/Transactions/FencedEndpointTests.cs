@@ -29,10 +29,14 @@ public sealed class FencedEndpointTests
                 await context.Response.WriteAsync(new string('x', 1_000_000));
                 await context.Response.CompleteAsync();
             }),
-            services => services.AddSingleton<IStartupFilter>(new OnStart(() => hasStarted = true)),
+            services => services.AddSingleton<IStartupFilter>(new ResponseStartFilter(() => hasStarted = true)),
             withMiddleware);
         (bool, int)? atCommit = null;
-        app.Database().Before["commit"] = () => Task.FromResult(atCommit = (hasStarted, app.Locks.Released));
+        app.Database().Before["commit"] = () =>
+        {
+            atCommit = (hasStarted, app.Locks.Released);
+            return Task.CompletedTask;
+        };
 
         (await app.Http.PostAsync("", []).TextAsync()).Length.ShouldBe(1_000_000);
 
@@ -47,19 +51,19 @@ public sealed class FencedEndpointTests
     [InlineData(400, "rollback")]
     [InlineData(409, "rollback")]
     [InlineData(502, "rollback")]
-    public async Task Fenced_endpoint_commits_only_for_a_status_below_400(int status, string end)
+    public async Task Fenced_endpoint_commits_only_for_a_status_below_400(int status, string outcome)
     {
         await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] () => Results.StatusCode(status)));
 
         (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(status);
-        app.Database().Steps.ShouldBe($"begin, guard a, {end}");
+        app.Database().Steps.ShouldBe($"begin, guard a, {outcome}");
     }
 
     [Theory]
     [InlineData("begin", "outage", 503, "begin")]
     [InlineData("guard a", "outage", 503, "begin, guard a, rollback")]
-    [InlineData("guard a", "refusal", 503, "begin, guard a, rollback")]
-    [InlineData("guard a", "mistake", 500, "begin, guard a, rollback")]
+    [InlineData("guard a", "lost lease", 503, "begin, guard a, rollback")]
+    [InlineData("guard a", "configuration error", 500, "begin, guard a, rollback")]
     [InlineData("write", "outage", 500, $"{Written}, rollback")]
     [InlineData("commit", "outage", 500, $"{Written}, commit, rollback")] // The commit might have succeeded, so a retry isn't safe.
     [InlineData("commit", "serialization", 503, $"{Written}, commit, rollback")]
@@ -70,7 +74,7 @@ public sealed class FencedEndpointTests
         {
             "outage" => new RecordedDatabaseException(),
             "serialization" => new RecordedDatabaseException(sqlState: "40001"),
-            "refusal" => new LockLostException("a", "A later holder has written."),
+            "lost lease" => new LockLostException("a", "A newer holder has written."),
             _ => new InvalidOperationException("There is no fence table."),
         });
 
@@ -83,20 +87,20 @@ public sealed class FencedEndpointTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Lost_lease_commits_nothing_even_if_the_database_has_ended_the_transaction(bool isEnded)
+    public async Task Lost_lease_commits_nothing_even_if_the_database_has_aborted_the_transaction(bool isAborted)
     {
         await using var app = await StartAsync();
         app.Database().Before["write"] = () =>
         {
             app.Locks.Lose("a");
-            return isEnded ? Task.FromException(new RecordedDatabaseException()) : Task.CompletedTask;
+            return isAborted ? Task.FromException(new RecordedDatabaseException()) : Task.CompletedTask;
         };
 
         using var response = await app.Http.PostAsync("", []);
 
         await response.ProblemAsync(HttpStatusCode.ServiceUnavailable);
         app.Database().Steps.ShouldBe($"{Written}, rollback");
-        app.Logs.FromLibrary(LogLevel.Warning).ShouldContain(line => line.Id == 18);
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldContain(line => line.Id == LogEventIds.TransactionFailed);
     }
 
     [Theory]
@@ -177,7 +181,7 @@ public sealed class FencedEndpointTests
         FencedApp.StartAsync(app => app.MapPost("/", FencedApp.CreateAsync).RequireLock("a").WithMetadata(new FencedAttribute()));
 
     /// <summary>Invokes a callback when the web server starts to send a response.</summary>
-    private sealed class OnStart(Action started) : IStartupFilter
+    private sealed class ResponseStartFilter(Action started) : IStartupFilter
     {
         public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use((context, rest) =>
         {

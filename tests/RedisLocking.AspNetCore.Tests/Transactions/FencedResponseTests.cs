@@ -21,7 +21,14 @@ public sealed class FencedResponseTests
     [InlineData(true, true)]
     public async Task Fenced_response_is_stored_once_in_the_transaction_and_replayed(bool isLocked, bool withMiddleware)
     {
-        await using var app = await FencedApp.StartAsync(app => _ = isLocked ? Map(app).RequireLock("a") : Map(app), withMiddleware: withMiddleware);
+        await using var app = await FencedApp.StartAsync(
+            app =>
+            {
+                var endpoint = Map(app);
+                if (isLocked)
+                    endpoint.RequireLock("a");
+            },
+            withMiddleware: withMiddleware);
 
         using var first = await app.Http.PostAsync("", ["k"]);
         using var second = await app.Http.PostAsync("", ["k"]);
@@ -115,15 +122,15 @@ public sealed class FencedResponseTests
     }
 
     [Theory]
-    [InlineData("refusal", 422, 422, "begin, guard key, rollback, store")]
+    [InlineData("rejection", 422, 422, "begin, guard key, rollback, store")]
     [InlineData("conflict", 409, 409, "begin, guard key, rollback, begin, guard key, rollback")]
-    [InlineData("unkept", 200, 200, "begin, guard key, commit, begin, guard key, commit")]
+    [InlineData("discarded", 200, 200, "begin, guard key, commit, begin, guard key, commit")]
     [InlineData("large", 200, 410, "begin, guard key, keep, commit")]
     public async Task Policy_determines_which_fenced_responses_are_stored(string kind, int first, int second, string steps)
     {
         await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Idempotent, Fenced] (HttpContext context) =>
         {
-            if (kind == "unkept")
+            if (kind == "discarded")
                 context.DoNotKeepAnswer();
             return Results.Text(new string('x', kind == "large" ? 300_000 : 1), statusCode: first);
         }));
@@ -167,7 +174,8 @@ public sealed class FencedResponseTests
             {
                 app.Use(async (context, next) =>
                 {
-                    if (await Record.ExceptionAsync(() => next(context)) is null && context.Response.StatusCode < 500)
+                    var failure = await Record.ExceptionAsync(() => next(context));
+                    if (failure is null && context.Response.StatusCode < 500)
                         return;
                     context.Response.Clear();
                     await next(context);
@@ -193,9 +201,10 @@ public sealed class FencedResponseTests
             Map(app).RequireHost("127.0.0.1");
         });
 
-        (await app.Http.PostWithAsync("", null, "Host: twin").TextAsync()).ShouldBe("twin");
-        (await app.Http.PostWithAsync("", null).StatusAsync(), await app.Http.PostWithAsync("", null).StatusAsync()).ShouldBe((201, 201));
-        (await app.Http.PostWithAsync("", null, "Host: twin").TextAsync()).ShouldBe("twin");
+        (await app.Http.PostWithAsync("", content: null, "Host: twin").TextAsync()).ShouldBe("twin");
+        (await app.Http.PostWithAsync("", content: null).StatusAsync(), await app.Http.PostWithAsync("", content: null).StatusAsync())
+            .ShouldBe((201, 201));
+        (await app.Http.PostWithAsync("", content: null, "Host: twin").TextAsync()).ShouldBe("twin");
         app.Database().Steps.ShouldBe($"store, {Committed}");
     }
 

@@ -38,15 +38,15 @@ public sealed class FencedStartupTests
     [InlineData(true)]
     public async Task Startup_fails_if_the_fenced_database_is_not_registered(bool withMiddleware) =>
         (await GetStartupErrorAsync(
-            app => app.MapPost("/", [Locked("a"), Fenced] () => ""), services => OtherStore(services.RemoveAll<RecordedDatabase>()), withMiddleware))
+            app => app.MapPost("/", [Locked("a"), Fenced] () => ""), services => AddOtherStore(services.RemoveAll<RecordedDatabase>()), withMiddleware))
             .ShouldEndWith("cannot have its transaction. Register the database.");
 
     [Fact]
     public async Task Only_an_idempotent_endpoint_requires_the_response_store_of_its_database()
     {
-        (await GetStartupErrorAsync(app => app.MapPost("/", [Idempotent, Fenced] () => ""), OtherStore)).ShouldEndWith("Its answers are not read.");
+        (await GetStartupErrorAsync(app => app.MapPost("/", [Idempotent, Fenced] () => ""), AddOtherStore)).ShouldEndWith("Its answers are not read.");
 
-        await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] () => ""), OtherStore);
+        await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] () => ""), AddOtherStore);
         (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(200);
     }
 
@@ -82,7 +82,7 @@ public sealed class FencedStartupTests
         app.Locks.Acquired.ShouldBeEmpty();
     }
 
-    private static void OtherStore(IServiceCollection services) =>
+    private static void AddOtherStore(IServiceCollection services) =>
         services.AddSingleton(provider => ((FakeLockProvider)provider.GetRequiredService<ILockProvider>()).ResponseStore);
 
     private static async Task<string> GetStartupErrorAsync(Action<WebApplication> map, Action<IServiceCollection> services, bool withMiddleware = false) =>

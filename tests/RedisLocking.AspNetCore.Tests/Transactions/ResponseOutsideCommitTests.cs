@@ -27,16 +27,16 @@ public sealed class ResponseOutsideCommitTests
             (await app.Http.PostAsync(path, [key]).StatusAsync()).ShouldBe(200);
 
         var warnings = app.Logs.FromLibrary(LogLevel.Warning).ToList();
-        warnings.Select(line => line.Id).ShouldBe([19, 19]);
+        warnings.Select(line => line.Id).ShouldBe([LogEventIds.ResponseStoredOutsideCommit, LogEventIds.ResponseStoredOutsideCommit]);
         warnings[0].Text.ShouldMatch("/one .* Register");
     }
 
     [Theory]
     [InlineData("the endpoint is fenced")]
     [InlineData("the message is not fenced")]
-    [InlineData("the message stores the answer")]
+    [InlineData("the message stores the response")]
     [InlineData("the policy is at most once")]
-    [InlineData("the answer is not kept")]
+    [InlineData("the response is not stored")]
     public async Task No_warning_is_logged_if_the_response_does_not_need_the_fenced_commit(string reason)
     {
         await using var app = await StartAsync(app =>
@@ -44,16 +44,16 @@ public sealed class ResponseOutsideCommitTests
             var endpoint = app.MapPost("/", (HttpContext context, RecordedDatabase database) => reason switch
             {
                 "the message is not fenced" => SendAsync(context, new Notify()),
-                "the message stores the answer" =>
+                "the message stores the response" =>
                     SendAsync(context, new Register(), () => context.KeepAnswerAsync(Results.Ok(), response => database.KeepAsync(response).AsTask())),
-                "the answer is not kept" => SendAsync(context, new Register(), () => Task.FromResult(Results.StatusCode(503))),
+                "the response is not stored" => SendAsync(context, new Register(), () => Task.FromResult(Results.StatusCode(503))),
                 _ => SendAsync(context, new Register()),
             }).RequireIdempotency(new IdempotencyPolicy { AtMostOnce = reason == "the policy is at most once" });
             if (reason == "the endpoint is fenced")
                 endpoint.WithMetadata(new FencedAttribute());
         });
 
-        (await app.Http.PostAsync("", ["k"]).StatusAsync()).ShouldBe(reason == "the answer is not kept" ? 503 : 200);
+        (await app.Http.PostAsync("", ["k"]).StatusAsync()).ShouldBe(reason == "the response is not stored" ? 503 : 200);
 
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }

@@ -73,7 +73,7 @@ public sealed class BadInputTests
     {
         await using var app = await StartAsync();
 
-        using var response = await app.Http.PostAsync("body", null);
+        using var response = await app.Http.PostAsync("body", content: null);
 
         await response.ProblemAsync(HttpStatusCode.UnsupportedMediaType);
     }

@@ -12,16 +12,16 @@ namespace RedisLocking.AspNetCore.Tests.Values;
 [Tier.Unit]
 public sealed class FormBodyTests
 {
-    private const int Large = 300_000;
+    private const int FileLength = 300_000;
 
     [Fact]
     public async Task Handler_can_stream_the_whole_upload_after_the_lock_reads_the_form()
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/", StreamAsync).RequireLock("album:{form:album}"), onKestrel: true);
 
-        using var response = await app.Http.PostAsync("", Upload());
+        using var response = await app.Http.PostAsync("", CreateUpload());
 
-        (await response.Content.ReadAsStringAsync()).ShouldBe($"album 6, one {Large}, two {Large}");
+        (await response.Content.ReadAsStringAsync()).ShouldBe($"album 6, one {FileLength}, two {FileLength}");
         app.Locks.Acquired.ShouldBe(["album:summer"]);
     }
 
@@ -39,9 +39,9 @@ public sealed class FormBodyTests
             }).DisableAntiforgery().RequireLock("album:{form:album}"),
             onKestrel: true);
 
-        using var response = await app.Http.PostAsync("", Upload());
+        using var response = await app.Http.PostAsync("", CreateUpload());
 
-        (await response.Content.ReadAsStringAsync()).ShouldBe($"121212{2 * Large - 6}");
+        (await response.Content.ReadAsStringAsync()).ShouldBe($"121212{2 * FileLength - 6}");
     }
 
     [Fact]
@@ -73,10 +73,10 @@ public sealed class FormBodyTests
         return string.Join(", ", parts);
     }
 
-    private static MultipartFormDataContent Upload() => new()
+    private static MultipartFormDataContent CreateUpload() => new()
     {
         { new StringContent("summer"), "album" },
-        { new StringContent(new string('1', Large)), "one", "one.txt" },
-        { new StringContent(new string('2', Large)), "two", "two.txt" },
+        { new StringContent(new string('1', FileLength)), "one", "one.txt" },
+        { new StringContent(new string('2', FileLength)), "two", "two.txt" },
     };
 }

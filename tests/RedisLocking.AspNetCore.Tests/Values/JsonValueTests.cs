@@ -36,14 +36,14 @@ public sealed class JsonValueTests
     [Theory]
     [MemberData(nameof(Bodies))]
     public async Task Lock_name_matches_the_JSON_value_that_a_minimal_API_receives(string body) =>
-        await CompareAsync(body, app => app.MapPost("/", (Message? message) => Text(message?.User?.Email)));
+        await CompareAsync(body, app => app.MapPost("/", (Message? message) => Describe(message?.User?.Email)));
 
     [Theory]
     [MemberData(nameof(Bodies))]
     public async Task Lock_name_matches_the_bound_JSON_value_with_case_sensitive_names(string body) =>
         await CompareAsync(
             body,
-            app => app.MapPost("/", (Message? message) => Text(message?.User?.Email)),
+            app => app.MapPost("/", (Message? message) => Describe(message?.User?.Email)),
             services => services.ConfigureHttpJsonOptions(json => json.SerializerOptions.PropertyNameCaseInsensitive = false));
 
     [Theory]
@@ -61,10 +61,10 @@ public sealed class JsonValueTests
     [InlineData("true", "true")]
     [InlineData("false", "false")]
     [InlineData("\"05\"", "05")]
-    public void Read_Scalar_ReturnsCanonicalText(string value, string text) => Read($$"""{"id":{{value}}}""").ShouldBe(text);
+    public void JSON_scalar_is_read_as_its_canonical_text(string value, string text) => Read($$"""{"id":{{value}}}""").ShouldBe(text);
 
     [Fact]
-    public void Read_TrailingCommasAndComments_FollowsSerializerOptions()
+    public void Trailing_commas_and_comments_are_accepted_only_if_the_serializer_options_allow_them()
     {
         const string Body = """{"id":1, /* or */ "id":2,}""";
         var lenient = new JsonSerializerOptions(JsonSerializerDefaults.Web) { AllowTrailingCommas = true, ReadCommentHandling = JsonCommentHandling.Skip };
@@ -74,7 +74,7 @@ public sealed class JsonValueTests
     }
 
     [Fact]
-    public void Read_BodyExceedsMaxDepth_Throws()
+    public void JSON_body_that_exceeds_MaxDepth_is_rejected()
     {
         var deep = $$"""{"deep":{{new string('[', 100)}}{{new string(']', 100)}},"id":1}""";
 
@@ -83,26 +83,26 @@ public sealed class JsonValueTests
     }
 
     [Fact]
-    public void Read_InvalidUtf8_Throws()
+    public void JSON_body_with_invalid_UTF8_is_rejected()
     {
         byte[] body = [.. "{\"id\":\""u8, 0xC3, 0x28, .. "\"}"u8];
 
-        Should.Throw<InvalidRequestException>(() => Value().Read(body));
+        Should.Throw<InvalidRequestException>(() => CreateJsonValue().Read(body));
     }
 
-    private static string? Read(string body, JsonSerializerOptions? options = null) => Value(options).Read(Encoding.UTF8.GetBytes(body))?.Text;
+    private static string? Read(string body, JsonSerializerOptions? options = null) => CreateJsonValue(options).Read(Encoding.UTF8.GetBytes(body))?.Text;
 
-    private static JsonValue Value(JsonSerializerOptions? options = null) =>
+    private static JsonValue CreateJsonValue(JsonSerializerOptions? options = null) =>
         new(LockTemplate.Parse("{body:id}").Placeholders[0], options ?? new JsonSerializerOptions(JsonSerializerDefaults.Web));
 
-    private static string Text(string? value) => value is null ? "nothing" : $"[{value}]";
+    private static string Describe(string? value) => value is null ? "nothing" : $"[{value}]";
 
     private static async Task CompareAsync(string body, Func<WebApplication, IEndpointConventionBuilder> map, Action<IServiceCollection>? services = null)
     {
         // Use the hash modifier, so that the value can contain any character.
         await using var app = await TestApp.StartAsync(app => map(app).RequireLock("{body:user.email|hash}"), services: services);
-        await using var free = await TestApp.StartAsync(app => map(app), services: services);
-        using var bound = await free.Http.PostJsonAsync("", body);
+        await using var unlocked = await TestApp.StartAsync(app => map(app), services: services);
+        using var bound = await unlocked.Http.PostJsonAsync("", body);
         var value = await bound.Content.ReadAsStringAsync();
 
         using var response = await app.Http.PostJsonAsync("", body);

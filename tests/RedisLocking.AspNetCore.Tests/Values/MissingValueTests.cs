@@ -23,7 +23,7 @@ public sealed class MissingValueTests
     {
         await using var app = await StartRegistrationAsync();
 
-        using var response = await (json is null ? app.Http.PostAsync("", null) : app.Http.PostJsonAsync("", json));
+        using var response = await (json is null ? app.Http.PostAsync("", content: null) : app.Http.PostJsonAsync("", json));
 
         (response.StatusCode, await response.Content.ReadAsStringAsync()).ShouldBe((HttpStatusCode.UnprocessableEntity, "no lease"));
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
@@ -56,7 +56,7 @@ public sealed class MissingValueTests
 
         (response.StatusCode, app.Services.GetRequiredService<SeenValue>().Value, app.Locks.Acquired.SingleOrDefault())
             .ShouldBe((HttpStatusCode.OK, value, value));
-        app.Logs.FromLibrary(LogLevel.Warning).Select(warning => warning.Id).ShouldBe(value is null ? [23] : []);
+        app.Logs.FromLibrary(LogLevel.Warning).Select(warning => warning.Id).ShouldBe(value is null ? [LogEventIds.SucceededWithoutValue] : []);
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class MissingValueTests
         await using var app = await TestApp.StartAsync(app =>
             app.MapPost("/", [Locked("coupon:{coupon}", "cart:{cart}", WhenValueIsMissing = WhenValueIsMissing.Proceed)] (string? coupon, string cart) => { }));
 
-        (await app.Http.PostAsync("?cart=1", null)).EnsureSuccessStatusCode();
+        (await app.Http.PostAsync("?cart=1", content: null)).EnsureSuccessStatusCode();
 
         app.Locks.Acquired.ShouldBe(["cart:1"]);
     }
@@ -75,8 +75,8 @@ public sealed class MissingValueTests
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/", (string email) => email).RequireLock("{query:mail|lower}", Proceed));
 
-        await app.Http.PostAsync("?email=a", null);
-        await app.Http.PostAsync("?email=b", null);
+        await app.Http.PostAsync("?email=a", content: null);
+        await app.Http.PostAsync("?email=b", content: null);
 
         app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("had no value for {query:mail|lower}");
     }
@@ -90,7 +90,7 @@ public sealed class MissingValueTests
 
         await app.Http.PostAsync("spelled", new FormUrlEncodedContent([new("Input.Text", "a")]));
 
-        app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Id.ShouldBe(23);
+        app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Id.ShouldBe(LogEventIds.SucceededWithoutValue);
     }
 
     [Fact]

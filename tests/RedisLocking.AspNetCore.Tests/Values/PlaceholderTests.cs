@@ -25,11 +25,11 @@ public sealed class PlaceholderTests
     [InlineData("a:{maybe}", "maybe/8?maybe=9", "a:8")]
     [InlineData("{{a}}", "things/7", "{a}")]
     public async Task Placeholder_reads_route_and_query_values(string template, string path, string name) =>
-        (await NameAsync(template, app => app.GetAsync(path))).ShouldBe(name);
+        (await GetLockNameAsync(template, http => http.GetAsync(path))).ShouldBe(name);
 
     [Fact]
     public async Task Header_placeholder_reads_the_request_header() =>
-        (await NameAsync("a:{header:Idempotency-Key}", http =>
+        (await GetLockNameAsync("a:{header:Idempotency-Key}", http =>
         {
             http.DefaultRequestHeaders.Add("idempotency-key", "k1");
             return http.GetAsync("things/7");
@@ -38,7 +38,7 @@ public sealed class PlaceholderTests
     [Fact]
     public async Task Cookie_placeholder_reads_the_request_cookie()
     {
-        var name = await NameAsync("a:{cookie:basket}", http =>
+        var name = await GetLockNameAsync("a:{cookie:basket}", http =>
         {
             http.DefaultRequestHeaders.Add("Cookie", "other=1; basket=b7");
             return http.GetAsync("things/7");
@@ -53,14 +53,14 @@ public sealed class PlaceholderTests
     [InlineData(ClaimTypes.NameIdentifier, "{claim:sub}")]
     [InlineData(ClaimTypes.NameIdentifier, "{claim:" + ClaimTypes.NameIdentifier + "}")]
     public async Task Claim_placeholder_reads_the_user_claim(string type, string placeholder) =>
-        (await NameAsync(placeholder, http => http.GetAsync("things/7"), new Claim(type, "me"))).ShouldBe("me");
+        (await GetLockNameAsync(placeholder, http => http.GetAsync("things/7"), new Claim(type, "me"))).ShouldBe("me");
 
     [Fact]
     public async Task Equal_duplicate_claims_are_treated_as_one()
     {
         var claim = new Claim(ClaimTypes.NameIdentifier, "me");
 
-        (await NameAsync("{claim:sub}", http => http.GetAsync("things/7"), claim, claim)).ShouldBe("me");
+        (await GetLockNameAsync("{claim:sub}", http => http.GetAsync("things/7"), claim, claim)).ShouldBe("me");
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class PlaceholderTests
     [InlineData("application/merge-patch+json")]
     public async Task Body_placeholder_accepts_all_JSON_content_types(string mediaType)
     {
-        await using var app = await BodyAppAsync();
+        await using var app = await StartEchoAppAsync();
 
         using var response = await app.Http.PostJsonAsync("", """{"id":"7"}""", mediaType);
 
@@ -104,7 +104,7 @@ public sealed class PlaceholderTests
     [Fact]
     public async Task Body_placeholder_reads_a_chunked_body()
     {
-        await using var app = await BodyAppAsync(onKestrel: true);
+        await using var app = await StartEchoAppAsync(onKestrel: true);
         var text = $$"""{"more":"{{new string('x', 50_000)}}","id":"7"}""";
 
         using var request = new HttpRequestMessage(HttpMethod.Post, "");
@@ -142,14 +142,14 @@ public sealed class PlaceholderTests
     public async Task Body_is_not_read_if_no_placeholder_refers_to_it()
     {
         await using var app = await TestApp.StartAsync(
-            app => app.MapPost("/", (HttpContext context) => context.Request.Body.CanSeek ? "buffered" : "as it came").RequireLock("a:{query:id}"));
+            app => app.MapPost("/", (HttpContext context) => context.Request.Body.CanSeek ? "buffered" : "not buffered").RequireLock("a:{query:id}"));
 
         using var response = await app.Http.PostJsonAsync("?id=7", "{");
 
-        (await response.Content.ReadAsStringAsync()).ShouldBe("as it came");
+        (await response.Content.ReadAsStringAsync()).ShouldBe("not buffered");
     }
 
-    private static async Task<string> NameAsync(string template, Func<HttpClient, Task<HttpResponseMessage>> send, params Claim[] claims)
+    private static async Task<string> GetLockNameAsync(string template, Func<HttpClient, Task<HttpResponseMessage>> send, params Claim[] claims)
     {
         await using var app = await TestApp.StartBareAsync(
             pipeline =>
@@ -172,7 +172,7 @@ public sealed class PlaceholderTests
         return await response.Content.ReadAsStringAsync();
     }
 
-    private static Task<TestApp> BodyAppAsync(bool onKestrel = false) =>
+    private static Task<TestApp> StartEchoAppAsync(bool onKestrel = false) =>
         TestApp.StartAsync(app => app.MapPost("/", EchoAsync).RequireLock("a:{body:id}"), onKestrel: onKestrel);
 
     private static async Task EchoAsync(HttpContext context) =>

@@ -9,35 +9,35 @@ public sealed class AnswerTableTests
     private const string TablePath = "tests/RedisLocking.AspNetCore.Tests/Idempotency/Decisions/AnswerTable.txt";
     private const string Nothing = RequestSimulator.Nothing;
 
-    private static readonly Lazy<Task<List<(Situation Situation, Outcome Outcome)>>> Played = new(() => Task.Run(PlayAllAsync));
+    private static readonly Lazy<Task<List<(Situation Situation, Outcome Outcome)>>> Simulations = new(() => Task.Run(SimulateAllAsync));
 
     [Fact]
     public async Task Every_idempotency_situation_matches_the_decision_table()
     {
-        var played = await Played.Value;
+        var rows = await Simulations.Value;
         string[] names = ["start", "discards", "keeps with data", "transaction", "status", "body", "interruption", "store"];
-        string[] laterNames = [.. names, "awaits release"];
+        string[] namesWithRelease = [.. names, "awaits release"];
 
         var table = string.Join(
             '\n',
-            Section("What the transaction commits", names, outcome => outcome.InTransaction),
-            Section("Whether the client awaits the release. It does unless the answer is final", names, outcome => $"{outcome.AwaitsRelease}"),
-            Section("What is stored after the endpoint", laterNames, outcome => outcome.Stored),
-            Section("What the client gets", laterNames, outcome => outcome.Sent),
-            Section("What is counted and logged", laterNames, outcome => outcome.Reported));
+            FormatSection("What the transaction commits", names, outcome => outcome.InTransaction),
+            FormatSection("Whether the client awaits the release. It does unless the response is final", names, outcome => $"{outcome.AwaitsRelease}"),
+            FormatSection("What is stored after the endpoint", namesWithRelease, outcome => outcome.Stored),
+            FormatSection("What the client gets", namesWithRelease, outcome => outcome.Sent),
+            FormatSection("What is counted and logged", namesWithRelease, outcome => outcome.Reported));
 
         if (Environment.GetEnvironmentVariable("UPDATE_ANSWER_TABLE") == "1")
             await File.WriteAllTextAsync(Path.Combine(RepositoryRoot.Path, TablePath), table);
         table.ShouldBe(RepositoryRoot.Read(TablePath));
 
-        string Section(string title, string[] columns, Func<Outcome, string> result) =>
-            $"# {title}{DecisionTree.Write(columns, [.. played.Select(row => (Facts(row.Situation, row.Outcome), result(row.Outcome)))])}\n";
+        string FormatSection(string title, string[] columns, Func<Outcome, string> result) =>
+            $"# {title}{DecisionTree.Write(columns, [.. rows.Select(row => (GetFacts(row.Situation, row.Outcome), result(row.Outcome)))])}\n";
     }
 
     [Fact]
     public async Task A_success_whose_commit_failed_is_never_stored()
     {
-        var failed = (await Played.Value)
+        var failed = (await Simulations.Value)
             .Where(row => row.Situation.Transaction is TransactionKind.CommitThrows or TransactionKind.CommitOutage or TransactionKind.CommitLost);
 
         failed.ShouldAllBe(row => row.Outcome.InTransaction == Nothing && row.Outcome.Stored == Nothing);
@@ -47,7 +47,7 @@ public sealed class AnswerTableTests
     [Fact]
     public async Task Success_that_hides_a_failure_is_rolled_back_and_stored_only_with_AtMostOnce()
     {
-        var hidden = (await Played.Value).Where(row => row.Situation.Transaction is TransactionKind.FilterHidesFailure);
+        var hidden = (await Simulations.Value).Where(row => row.Situation.Transaction is TransactionKind.FilterHidesFailure);
 
         hidden.ShouldAllBe(row => row.Outcome.InTransaction == Nothing && (row.Outcome.Stored == Nothing || row.Situation.IsAtMostOnce));
     }
@@ -55,41 +55,44 @@ public sealed class AnswerTableTests
     [Fact]
     public async Task Committed_response_is_never_replaced_by_an_error_and_never_loses_its_body()
     {
-        var replaced = (await Played.Value)
+        var replaced = (await Simulations.Value)
             .Where(row => row.Outcome.InTransaction.StartsWith("data and", StringComparison.Ordinal) && row.Outcome.Stored != Nothing).ToList();
 
         replaced.ShouldNotBeEmpty();
         replaced.ShouldAllBe(row => row.Situation.Status < 400);
-        replaced.ShouldAllBe(row => row.Outcome.Stored == "the answer" || row.Outcome.InTransaction == "data and the status");
+        replaced.ShouldAllBe(row => row.Outcome.Stored == "the response" || row.Outcome.InTransaction == "data and the status");
     }
 
     [Fact]
     public async Task Client_never_receives_a_response_that_is_truncated_or_rejected_by_the_store()
     {
-        var responded = (await Played.Value).Where(row => row.Outcome.Sent.StartsWith("the answer", StringComparison.Ordinal));
+        var responded = (await Simulations.Value).Where(row => row.Outcome.Sent.StartsWith("the response", StringComparison.Ordinal));
 
-        responded.ShouldAllBe(row => row.Situation.Body == BodyKind.Whole && row.Situation.Store != StoreKind.Refuses);
+        responded.ShouldAllBe(row => row.Situation.Body == BodyKind.Complete && row.Situation.Store != StoreKind.Rejects);
     }
 
-    private static async Task<List<(Situation, Outcome)>> PlayAllAsync()
+    private static async Task<List<(Situation, Outcome)>> SimulateAllAsync()
     {
-        using var player = new RequestSimulator();
-        List<(Situation, Outcome)> played = [];
+        using var simulator = new RequestSimulator();
+        List<(Situation, Outcome)> rows = [];
         foreach (var situation in Situation.All)
         {
-            var outcome = await player.SimulateAsync(situation);
-            played.Add((situation, outcome));
+            var outcome = await simulator.SimulateAsync(situation);
+            rows.Add((situation, outcome));
             if (outcome.Stored == Nothing)
                 continue;
 
-            foreach (var failing in (Situation[])[situation with { Store = StoreKind.Refuses }, situation with { Store = StoreKind.Outage }])
-                played.Add((failing, await player.SimulateAsync(failing)));
+            foreach (var failing in (Situation[])[situation with { Store = StoreKind.Rejects }, situation with { Store = StoreKind.Outage }])
+            {
+                var failingOutcome = await simulator.SimulateAsync(failing);
+                rows.Add((failing, failingOutcome));
+            }
         }
 
-        return played;
+        return rows;
     }
 
-    private static string[] Facts(Situation situation, Outcome outcome) =>
+    private static string[] GetFacts(Situation situation, Outcome outcome) =>
     [
         $"{situation.Start}", $"{situation.Discards}", $"{situation.KeepsWithData}", $"{situation.Transaction}", $"{situation.Status}", $"{situation.Body}",
         $"{situation.Interruption}", $"{situation.Store}", $"{outcome.AwaitsRelease}",

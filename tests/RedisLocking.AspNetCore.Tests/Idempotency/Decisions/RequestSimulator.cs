@@ -36,13 +36,14 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
 
     private readonly Meter _meter = new(nameof(RequestSimulator));
     private readonly MeterListener _listener = new();
-    private readonly List<string> _counted = [], _logged = [];
+    private readonly List<string> _counted = [];
+    private readonly List<string> _logged = [];
     private readonly IdempotentRun _run;
     private readonly FencedRequests _fenced;
 
     public RequestSimulator()
     {
-        var rejections = new LockRejections(Options.Create(new LockingOptions { OnRejected = (rejected, _) => Server.RejectAsync(rejected) }));
+        var rejections = new LockRejections(Options.Create(new LockingOptions { OnRejected = (rejected, _) => FakeServer.RejectAsync(rejected) }));
         _run = new IdempotentRun(rejections, new RequestMetrics(this), this);
         _fenced = new FencedRequests(rejections, NullLogger<FencedRequests>.Instance);
         _listener.InstrumentPublished = (instrument, listener) =>
@@ -58,9 +59,9 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
     {
         _counted.Clear();
         _logged.Clear();
-        using var server = new Server();
-        using var lease = new Lease();
-        var database = new Database(situation);
+        using var server = new FakeServer();
+        using var lease = new FakeLease();
+        var database = new FakeDatabase(situation);
         var policy = Policy with { AtMostOnce = situation.IsAtMostOnce };
         var endpoint = new IdempotentEndpoint(Endpoint, policy, new RequestTags("/", "default"), new(Request.Identity));
         var pending = new PendingResponse(database, policy, Request, Address, lease);
@@ -85,9 +86,9 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
             context.Features.Set(body);
             database.HasEndpointCompleted = true;
 
-            var length = situation.Body is BodyKind.PassedOn ? MaxResponseBytes + 1 : 1;
+            var length = situation.Body is BodyKind.Forwarded ? MaxResponseBytes + 1 : 1;
             context.Response.StatusCode = situation.Status;
-            context.Response.ContentLength = situation.Body is BodyKind.CutOff ? length + 1 : length;
+            context.Response.ContentLength = situation.Body is BodyKind.Truncated ? length + 1 : length;
             await context.Response.Body.WriteAsync(new byte[length]);
             Interrupt(situation.Interruption, server, lease);
         }
@@ -111,8 +112,12 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
 
     private static async Task RunEndpointAsync(HttpContext context, Situation situation)
     {
-        if (situation.Start is not (StartKind.NoHandler or StartKind.OnceNoHandler) && !await PendingResponse.Find(context)!.BeginHandlerAsync())
-            return;
+        if (situation.Start is not (StartKind.NoHandler or StartKind.OnceNoHandler))
+        {
+            var canRun = await PendingResponse.Find(context)!.BeginHandlerAsync();
+            if (!canRun)
+                return;
+        }
         if (situation.Discards)
             context.DoNotKeepAnswer();
         if (situation.KeepsWithData)
@@ -122,13 +127,13 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
         if (situation.Transaction is TransactionKind.FilterHidesFailure)
             new HandlerFailure().OnException(new ExceptionContext(new ActionContext(context, new(), new()), []) { Exception = new FormatException() });
 
-        context.Response.StatusCode = situation.Transaction switch { TransactionKind.Commits203 => 203, TransactionKind.Answers422 => 422, _ => 201 };
+        context.Response.StatusCode = situation.Transaction switch { TransactionKind.Commits203 => 203, TransactionKind.Returns422 => 422, _ => 201 };
         await context.Response.Body.WriteAsync(new byte[situation.Transaction is TransactionKind.CommitsLarge ? MaxResponseBytes + 1 : 1]);
     }
 
-    private static void Interrupt(InterruptionKind interruption, Server server, Lease lease)
+    private static void Interrupt(InterruptionKind interruption, FakeServer server, FakeLease lease)
     {
-        if (interruption is InterruptionKind.HangUp)
+        if (interruption is InterruptionKind.Disconnect)
             server.Connection.Cancel();
         if (interruption is InterruptionKind.Loss or InterruptionKind.LossAndTimeoutAbort)
             lease.Loss.Cancel();
@@ -138,14 +143,14 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
             server.Context.Abort();
     }
 
-    private sealed class Server : HttpResponseFeature, IHttpRequestLifetimeFeature, IHttpRequestTimeoutFeature, IDisposable
+    private sealed class FakeServer : HttpResponseFeature, IHttpRequestLifetimeFeature, IHttpRequestTimeoutFeature, IDisposable
     {
         private readonly MemoryStream _body = new();
         private LockRejectionReason? _rejection;
         private bool _isAborted;
         private bool _watchesStatus;
 
-        public Server()
+        public FakeServer()
         {
             RequestAborted = Connection.Token;
             Context.Request.Method = HttpMethods.Post;
@@ -170,13 +175,13 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
             { _isAborted: true } => "a broken connection",
             { _rejection: not null } => $"{StatusCode} {_rejection}",
             { _body.Length: 0 } => Nothing,
-            { _body.Length: > 1 } => "what was passed on",
-            _ => _watchesStatus ? "the answer, withdrawn by a later 5xx" : "the answer",
+            { _body.Length: > 1 } => "what was forwarded",
+            _ => _watchesStatus ? "the response, withdrawn by a later 5xx" : "the response",
         };
 
         public static ValueTask RejectAsync(LockRejectedContext rejected)
         {
-            ((Server)rejected.HttpContext.Features.GetRequiredFeature<IHttpResponseFeature>())._rejection = rejected.Reason;
+            ((FakeServer)rejected.HttpContext.Features.GetRequiredFeature<IHttpResponseFeature>())._rejection = rejected.Reason;
             return ValueTask.CompletedTask;
         }
 
@@ -193,7 +198,7 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
         }
     }
 
-    private sealed class Lease : ILockLease, IDisposable
+    private sealed class FakeLease : ILockLease, IDisposable
     {
         public CancellationTokenSource Loss { get; } = new();
 
@@ -216,7 +221,7 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
         public void Dispose() => Loss.Dispose();
     }
 
-    private sealed class Database(Situation situation) : IAnswerStore, IFencedWork, IFencedTransaction
+    private sealed class FakeDatabase(Situation situation) : IAnswerStore, IFencedWork, IFencedTransaction
     {
         private AnswerToKeep? _written;
 
@@ -229,12 +234,16 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
         public ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
         {
             if (!HasEndpointCompleted)
-                return Reply(situation.Start is StartKind.OnceOutage, situation.Start is StartKind.OnceRefused);
+                return Reply(situation.Start is StartKind.OnceOutage, situation.Start is StartKind.OnceRejected);
             Stored = Describe(answer);
-            return Reply(situation.Store is StoreKind.Outage, situation.Store is StoreKind.Refuses);
+            return Reply(situation.Store is StoreKind.Outage, situation.Store is StoreKind.Rejects);
         }
 
-        Task IFencedTransaction.KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken) => Task.FromResult(_written = answer);
+        Task IFencedTransaction.KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken)
+        {
+            _written = answer;
+            return Task.CompletedTask;
+        }
 
         public Task CommitAsync()
         {
@@ -266,7 +275,7 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
         private static ValueTask<bool> Reply(bool fails, bool rejects) =>
             fails ? throw new LockUnavailableException(Address.Name, "The store is unavailable.") : new(!rejects);
 
-        private static string Describe(AnswerToKeep answer) =>
-            Address.ReadResponse(new AnswerRecord(answer.Token, answer.Request, answer.Answer))!.Body is null ? "the status" : "the answer";
+        private static string Describe(AnswerToKeep response) =>
+            Address.ReadResponse(new AnswerRecord(response.Token, response.Request, response.Answer))!.Body is null ? "the status" : "the response";
     }
 }

@@ -8,31 +8,35 @@ namespace RedisLocking.AspNetCore.Tests.Idempotency;
 [Tier.Unit]
 public sealed class ResponseRulesTests
 {
-    private static readonly bool[] Both = [false, true];
+    private static readonly bool[] Booleans = [false, true];
     private static readonly List<ResponseState> States = FindStates();
 
     private static readonly IdempotencyPolicy[] Policies =
-        [.. from once in Both from keeps in Both select new IdempotencyPolicy { AtMostOnce = once, KeepStatus = _ => keeps }];
+        [.. from atMostOnce in Booleans from stores in Booleans select new IdempotencyPolicy { AtMostOnce = atMostOnce, KeepStatus = _ => stores }];
 
     private static readonly StoredResponse[] Responses =
     [
         .. from status in (int[])[200, 302, 399, 400, 409, 500]
-           from hasBody in Both
+           from hasBody in Booleans
            select new StoredResponse(status, [], hasBody ? new byte[1] : default(ReadOnlyMemory<byte>?)),
     ];
 
-    private static IEnumerable<(ResponseState State, IdempotencyPolicy Policy, StoredResponse Answer)> Stored =>
-        from state in States from policy in Policies from response in Responses where ResponseRules.ShouldStore(state, policy, response) select (state, policy, response);
+    private static IEnumerable<(ResponseState State, IdempotencyPolicy Policy, StoredResponse Response)> Stored =>
+        from state in States
+        from policy in Policies
+        from response in Responses
+        where ResponseRules.ShouldStore(state, policy, response)
+        select (state, policy, response);
 
-    private static IEnumerable<(ResponseState State, IdempotencyPolicy Policy, RunOutcome End, Delivery Delivery)> Deliveries =>
+    private static IEnumerable<(ResponseState State, IdempotencyPolicy Policy, RunOutcome Outcome, Delivery Delivery)> Deliveries =>
         from state in States
         from policy in Policies
         from response in Responses.Append(null)
         where response is null || !state.IsSuppressed
         from reply in Enum.GetValues<StoreReply>()
         where (reply is not StoreReply.NotAttempted) == (response is not null && ResponseRules.ShouldStore(state, policy, response))
-        from bits in Enumerable.Range(0, 64)
-        let end = new RunOutcome(response, reply)
+        from bits in Enumerable.Range(0, 1 << 6) // Every combination of the six flags below.
+        let outcome = new RunOutcome(response, reply)
         {
             IsLost = (bits & 1) != 0,
             IsAborted = (bits & 2) != 0,
@@ -41,7 +45,7 @@ public sealed class ResponseRulesTests
             IsInnermost = (bits & 16) != 0,
             HasMessageCommitted = (bits & 32) != 0,
         }
-        select (state, policy, end, ResponseRules.GetDelivery(state, policy, end));
+        select (state, policy, outcome, ResponseRules.GetDelivery(state, policy, outcome));
 
     [Fact]
     public void Every_response_stage_is_reachable_through_valid_transitions() =>
@@ -62,7 +66,8 @@ public sealed class ResponseRulesTests
         Stored.ShouldAllBe(row => !row.State.IsSuppressed && (row.State.IsCommitted || !row.State.IsInTransaction));
 
     [Fact]
-    public void Error_response_never_replaces_a_response_stored_in_the_transaction() => Stored.ShouldAllBe(row => !row.State.IsInTransaction || row.Answer.Status < 400);
+    public void Error_response_never_replaces_a_response_stored_in_the_transaction() =>
+        Stored.ShouldAllBe(row => !row.State.IsInTransaction || row.Response.Status < 400);
 
     [Fact]
     public void Discarded_response_is_stored_only_with_AtMostOnce_or_after_its_commit() =>
@@ -70,31 +75,36 @@ public sealed class ResponseRulesTests
 
     [Fact]
     public void Rejection_before_the_handler_is_never_stored() =>
-        Stored.Where(row => row.State.Stage is ResponseStage.BeforeHandler or ResponseStage.CommittedBeforeHandler).ShouldAllBe(row => row.Answer.Status < 400);
+        Stored.Where(row => row.State.Stage is ResponseStage.BeforeHandler or ResponseStage.CommittedBeforeHandler)
+            .ShouldAllBe(row => row.Response.Status < 400);
 
     [Fact]
     public void Client_receives_only_a_complete_response_that_has_not_been_superseded() =>
         Deliveries.Where(row => row.Delivery.Reply is ClientResponse.EndpointResponse or ClientResponse.WithdrawableResponse)
-            .Where(row => row.End is { Response.Body: null } or { Response: null } or { Reply: StoreReply.Rejected } or { IsAborted: true } or { IsForwarded: true })
+            .Where(row => row.Outcome is { Response.Body: null } or { Response: null } or { Reply: StoreReply.Rejected }
+                or { IsAborted: true } or { IsForwarded: true })
             .ShouldBeEmpty();
 
     [Fact]
     public void Nothing_is_appended_to_a_response_that_was_already_forwarded() =>
-        Deliveries.Where(row => row.End.IsForwarded).ShouldAllBe(row => row.Delivery.Reply == ClientResponse.Nothing || row.Delivery.Reply == ClientResponse.Abort);
+        Deliveries.Where(row => row.Outcome.IsForwarded)
+            .ShouldAllBe(row => row.Delivery.Reply == ClientResponse.Nothing || row.Delivery.Reply == ClientResponse.Abort);
 
     [Fact]
     public void Non_final_response_waits_for_the_key_release_and_is_never_410() =>
-        Deliveries.Where(row => row.End.Reply is StoreReply.NotAttempted).ShouldAllBe(row => row.Delivery.AwaitsRelease && row.Delivery.Reply != ClientResponse.Gone);
+        Deliveries.Where(row => row.Outcome.Reply is StoreReply.NotAttempted)
+            .ShouldAllBe(row => row.Delivery.AwaitsRelease && row.Delivery.Reply != ClientResponse.Gone);
 
     [Fact]
     public void Only_a_separately_stored_success_is_withdrawable_and_only_without_UseIdempotency() =>
         Deliveries.Where(row => row.Delivery.Reply is ClientResponse.WithdrawableResponse)
-            .ShouldAllBe(row => row.End.IsInnermost && row.End.Response!.Status < 400 && row.End.Reply != StoreReply.NotAttempted && row.State.Copy == DataCopy.None);
+            .ShouldAllBe(row => row.Outcome.IsInnermost && row.Outcome.Response!.Status < 400
+                && row.Outcome.Reply != StoreReply.NotAttempted && row.State.Copy == DataCopy.None);
 
     [Fact]
     public void Message_commit_is_reported_only_if_a_crash_would_run_the_work_again() =>
         Deliveries.Where(row => row.Delivery.IsStoredAfterCommit)
-            .ShouldAllBe(row => row.End.HasMessageCommitted && !row.Policy.AtMostOnce && row.State.Copy == DataCopy.None && !row.Delivery.AwaitsRelease);
+            .ShouldAllBe(row => row.Outcome.HasMessageCommitted && !row.Policy.AtMostOnce && row.State.Copy == DataCopy.None && !row.Delivery.AwaitsRelease);
 
     [Fact]
     public void Every_rejection_and_every_result_other_than_executed_is_logged() =>
@@ -105,12 +115,12 @@ public sealed class ResponseRulesTests
     {
         List<ResponseState> found = [default];
         for (var index = 0; index < found.Count; index++)
-            found.AddRange([.. Successors(found[index]).Except(found)]);
+            found.AddRange([.. GetSuccessors(found[index]).Except(found)]);
         return found;
     }
 
     // A request whose response is suppressed never begins a transaction.
-    private static IEnumerable<ResponseState> Successors(ResponseState state) =>
+    private static IEnumerable<ResponseState> GetSuccessors(ResponseState state) =>
     [
         state.BeginHandler(), state.Discard(), state.MarkStoredByEndpoint(), state.Suppress(DiscardReason.Outdated), state.Suppress(DiscardReason.Outage),
         .. state.IsSuppressed ? [] : (ResponseState[])[state.WriteInTransaction(hasBody: true), state.WriteInTransaction(hasBody: false), state.Commit()],

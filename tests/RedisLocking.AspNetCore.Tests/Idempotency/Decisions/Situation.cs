@@ -34,7 +34,7 @@ internal enum StartKind
     Handler,
     OnceNoHandler,
     OnceHandler,
-    OnceRefused,
+    OnceRejected,
     OnceOutage,
 }
 
@@ -44,7 +44,7 @@ internal enum TransactionKind
     Commits,
     CommitsLarge,
     Commits203,
-    Answers422,
+    Returns422,
     FilterHidesFailure,
     HandlerThrows,
     CommitThrows,
@@ -54,15 +54,15 @@ internal enum TransactionKind
 
 internal enum BodyKind
 {
-    Whole,
-    CutOff,
-    PassedOn,
+    Complete,
+    Truncated,
+    Forwarded,
 }
 
 internal enum InterruptionKind
 {
     None,
-    HangUp,
+    Disconnect,
     Loss,
     Abort,
     TimeoutAbort,
@@ -72,6 +72,6 @@ internal enum InterruptionKind
 internal enum StoreKind
 {
     Accepts,
-    Refuses,
+    Rejects,
     Outage,
 }

@@ -85,7 +85,7 @@ public sealed class LateLockTests
     {
         await using var app = await TestApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<TrimmingController>(services));
 
-        (await app.Http.PostAsync("trim?name=+ann", null).TextAsync()).ShouldBe("ann");
+        (await app.Http.PostAsync("trim?name=+ann", content: null).TextAsync()).ShouldBe("ann");
 
         app.Locks.Acquired.ShouldBe([" ann", "ann"]);
     }
@@ -98,7 +98,7 @@ public sealed class LateLockTests
     {
         await using var app = await TestApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<ChoosingController>(services));
 
-        (await app.Http.PostAsync(path, null).TextAsync()).ShouldBe(value);
+        (await app.Http.PostAsync(path, content: null).TextAsync()).ShouldBe(value);
 
         app.Locks.Acquired.Last().ShouldBe(value);
     }
@@ -173,12 +173,12 @@ public sealed class LateLockTests
         [HttpPost("default"), Locked("{id}")]
         public IActionResult Default(int id = 7) => Ok(id);
 
-        [HttpPost("last"), Locked("{id}"), Nine(Order = int.MaxValue)]
+        [HttpPost("last"), Locked("{id}"), SetIdToNine(Order = int.MaxValue)]
         public IActionResult Last(int id) => Ok(id);
     }
 
     [AttributeUsage(AttributeTargets.Method)]
-    private sealed class NineAttribute : ActionFilterAttribute
+    private sealed class SetIdToNineAttribute : ActionFilterAttribute
     {
         public override void OnActionExecuting(ActionExecutingContext context) => context.ActionArguments["id"] = 9;
     }

@@ -16,7 +16,7 @@ public sealed class ListTests
     {
         await using var app = await StartAsync();
 
-        await app.Http.PostAsync($"orders{query}", null).TextAsync();
+        await app.Http.PostAsync($"orders{query}", content: null).TextAsync();
 
         app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(expected);
         app.Locks.Attempts.Count.ShouldBe(1);
@@ -28,7 +28,7 @@ public sealed class ListTests
     {
         await using var app = await StartAsync();
 
-        await app.Http.PostAsync("seats?row=1&row=2&seat=3&seat=4", null).TextAsync();
+        await app.Http.PostAsync("seats?row=1&row=2&seat=3&seat=4", content: null).TextAsync();
 
         app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(["1:3", "1:4", "2:3", "2:4"]);
     }

@@ -39,11 +39,14 @@ public sealed class MinimalApiTests
     {
         await using var app = await TestApp.StartAsync(app =>
         {
-            var all = hasOwnFilter ? app.MapGroup("").AddEndpointFilter((context, next) => next(context)) : app.MapGroup("");
+            var group = app.MapGroup("");
+            if (hasOwnFilter)
+                group.AddEndpointFilter((context, next) => next(context));
+
             foreach (var (name, handler) in Handlers)
             {
-                all.MapPost($"plain/{name}/{{id}}", handler);
-                all.MapPost($"locked/{name}/{{id}}", handler).RequireLock("{id}");
+                group.MapPost($"plain/{name}/{{id}}", handler);
+                group.MapPost($"locked/{name}/{{id}}", handler).RequireLock("{id}");
             }
         });
 
@@ -57,18 +60,18 @@ public sealed class MinimalApiTests
     {
         await using var app = await TestApp.StartAsync(app =>
         {
-            app.Use((context, next) => next(context.Response.StatusCode == StatusCodes.Status200OK ? NotFound(context) : context));
+            app.Use((context, next) =>
+            {
+                if (context.Response.StatusCode == StatusCodes.Status200OK)
+                    context.Response.StatusCode = StatusCodes.Status404NotFound;
+
+                return next(context);
+            });
             app.MapPost("/", [Locked("{id}")] (string? id, HttpResponse response) => $"ran with {response.StatusCode}");
         });
 
         (await PostAsync(app, "?id=1")).Body.ShouldBe("ran with 404");
         (await PostAsync(app, "")).Status.ShouldBe(HttpStatusCode.BadRequest);
-
-        static HttpContext NotFound(HttpContext context)
-        {
-            context.Response.StatusCode = StatusCodes.Status404NotFound;
-            return context;
-        }
     }
 
     [Theory]
@@ -80,7 +83,9 @@ public sealed class MinimalApiTests
             app => app.MapPost("/", [Locked("{id}")] (int id) => "ran"),
             services: services => services.Configure<RouteHandlerOptions>(options => options.ThrowOnBadRequest = throws));
 
-        (await (await app.Http.PostAsync("", null)).ProblemAsync(HttpStatusCode.BadRequest)).Detail().ShouldBe("The value of {id} is missing or empty.");
+        var response = await app.Http.PostAsync("", content: null);
+
+        (await response.ProblemAsync(HttpStatusCode.BadRequest)).Detail().ShouldBe("The value of {id} is missing or empty.");
     }
 
     [Fact]
@@ -119,7 +124,7 @@ public sealed class MinimalApiTests
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/{id}", [Locked("{id}")] IResult? (int id) => null));
 
-        var failure = await Should.ThrowAsync<InvalidOperationException>(() => app.Http.PostAsync("1", null));
+        var failure = await Should.ThrowAsync<InvalidOperationException>(() => app.Http.PostAsync("1", content: null));
 
         failure.Message.ShouldContain("must not be null");
     }
@@ -135,7 +140,7 @@ public sealed class MinimalApiTests
 
     private static async Task<(HttpStatusCode Status, string? Type, string Body)> PostAsync(TestApp app, string path)
     {
-        using var response = await app.Http.PostAsync(path, null);
+        using var response = await app.Http.PostAsync(path, content: null);
         return (response.StatusCode, response.Content.Headers.ContentType?.ToString(), await response.Content.ReadAsStringAsync());
     }
 
@@ -152,9 +157,10 @@ public sealed class MinimalApiTests
 
         public Task ApplyAsync(HttpContext httpContext, CandidateSet candidates)
         {
-            var own = (RouteEndpoint)candidates[0].Endpoint;
-            var other = new RouteEndpoint(context => context.Response.WriteAsync("replaced"), own.RoutePattern, own.Order, own.Metadata, own.DisplayName);
-            candidates.ReplaceEndpoint(0, other, candidates[0].Values);
+            var original = (RouteEndpoint)candidates[0].Endpoint;
+            var replacement = new RouteEndpoint(
+                context => context.Response.WriteAsync("replaced"), original.RoutePattern, original.Order, original.Metadata, original.DisplayName);
+            candidates.ReplaceEndpoint(0, replacement, candidates[0].Values);
             return Task.CompletedTask;
         }
     }

@@ -25,7 +25,7 @@ public sealed class BinderTests
     public async Task The_value_that_the_handler_prefers_is_locked_too(string path, string form, params string[] names)
     {
         await using var app = await StartAsync<int>(map: app =>
-            app.MapPost("minimal/{value}", [Locked("v:{value}")] ([FromQuery] int value, SeenValue seen) => seen.NoteAsync(value)));
+            app.MapPost("minimal/{value}", [Locked("v:{value}")] ([FromQuery] int value, SeenValue seen) => seen.RecordAsync(value)));
 
         await app.Http.PostAsync(path, new StringContent(form, null, "application/x-www-form-urlencoded"));
 
@@ -85,7 +85,7 @@ public sealed class BinderTests
         await using var app = await StartAsync<DayOfWeek>(mvc => mvc.AddMvcOptions(options =>
         {
             options.InputFormatters.RemoveType<SystemTextJsonInputFormatter>();
-            options.InputFormatters.Add(new AlwaysSunday());
+            options.InputFormatters.Add(new AlwaysSundayFormatter());
         }));
 
         await app.Http.PostJsonAsync("controller/body", """{"value":"sun"}""");
@@ -100,7 +100,8 @@ public sealed class BinderTests
         await using var app = await TestApp.StartAsync(app => app.MapPost("/{id}", [Locked("{id}", "{query:mail|lower}")] (HttpRequest request) => { }));
 
         app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain(": {id} of /{id}. Add the value to the handler's parameters");
-        app.Logs.FromLibrary(LogLevel.Information).ShouldContain(line => line.Id == 28 && line.Text.Contains(": {query:mail|lower} of /{id}. "));
+        app.Logs.FromLibrary(LogLevel.Information)
+            .ShouldContain(line => line.Id == LogEventIds.UncheckedPlaceholders && line.Text.Contains(": {query:mail|lower} of /{id}. "));
     }
 
     [Fact]
@@ -154,7 +155,7 @@ public sealed class BinderTests
         }
     }
 
-    private sealed class AlwaysSunday : IInputFormatter
+    private sealed class AlwaysSundayFormatter : IInputFormatter
     {
         public bool CanRead(InputFormatterContext context) => true;
 

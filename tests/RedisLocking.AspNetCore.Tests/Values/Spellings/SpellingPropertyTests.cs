@@ -16,7 +16,8 @@ namespace RedisLocking.AspNetCore.Tests.Values;
 [Tier.Unit]
 public sealed partial class SpellingPropertyTests
 {
-    private const int Seed = 56, SpellingsPerEndpoint = 12;
+    private const int Seed = 56;
+    private const int SpellingsPerEndpoint = 12;
 
     private static readonly string[] Sources = ["route", "query", "header", "form", "body"];
 
@@ -27,9 +28,10 @@ public sealed partial class SpellingPropertyTests
     public async Task Requests_conflict_only_if_their_bound_values_are_equal(string type)
     {
         var start = typeof(SpellingPropertyTests).GetMethod(nameof(StartAsync), BindingFlags.NonPublic | BindingFlags.Static)!;
-        await using var app = await (Task<TestApp>)start.MakeGenericMethod(typeof(AllTypes).GetProperty(type)!.PropertyType).Invoke(null, [type])!;
+        var valueType = typeof(AllTypes).GetProperty(type)!.PropertyType;
+        await using var app = await (Task<TestApp>)start.MakeGenericMethod(valueType).Invoke(null, [type])!;
         var random = new Random(Seed);
-        (string Kind, string Source)[] places =
+        (string Kind, string Source)[] endpoints =
         [
             .. Sources.Select(source => ("minimal", source)),
             .. Sources.Select(source => ("controller", source)),
@@ -39,11 +41,12 @@ public sealed partial class SpellingPropertyTests
 
         // All endpoints produce the same lock names, so the two requests of a pair can go to different endpoints.
         List<(TestRequest Request, object Value)> valid = [];
-        foreach (var (kind, source) in places.SelectMany(place => Enumerable.Repeat(place, SpellingsPerEndpoint)))
+        foreach (var (kind, source) in endpoints.SelectMany(endpoint => Enumerable.Repeat(endpoint, SpellingsPerEndpoint)))
         {
             var request = new TestRequest(kind, source, type, Spellings.ByType[type](random));
             seen.Value = null;
-            if (await request.SendAsync(app.Http) is HttpStatusCode.OK && seen.Value is { } value)
+            var uncontendedStatus = await request.SendAsync(app.Http);
+            if (uncontendedStatus is HttpStatusCode.OK && seen.Value is { } value)
                 valid.Add((request, value));
         }
 
@@ -62,7 +65,7 @@ public sealed partial class SpellingPropertyTests
         }
 
         outcomes.Count.ShouldBe(2);
-        valid.Select(entry => (entry.Request.Kind, entry.Request.Source)).Distinct().ShouldBe(places);
+        valid.Select(entry => (entry.Request.Kind, entry.Request.Source)).Distinct().ShouldBe(endpoints);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 

@@ -50,7 +50,7 @@ public sealed class SpellingTests
             locked.MapPost("masked/{id}", (Masked id, ILockLease lease) => lease.Name.Value);
         });
 
-        using var response = await app.Http.PostAsync(path, null);
+        using var response = await app.Http.PostAsync(path, content: null);
 
         (await response.Content.ReadAsStringAsync()).ShouldBe(names[0]);
         app.Locks.Acquired.ShouldBe(names);
@@ -63,7 +63,7 @@ public sealed class SpellingTests
         await using var app = await FencedApp.StartAsync(
             app => app.MapPost("{id}", [Locked("{id}"), Fenced] (int id, ILockLeaseAccessor held) => held.Lease!.Parts.Count));
 
-        (await (await app.Http.PostAsync("07", null)).Content.ReadAsStringAsync()).ShouldBe("0");
+        (await (await app.Http.PostAsync("07", content: null)).Content.ReadAsStringAsync()).ShouldBe("0");
         app.Database().Steps.ShouldBe("begin, guard 7+07, commit");
     }
 
@@ -117,7 +117,7 @@ public sealed class SpellingTests
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("{id}", [Locked("{id}")] (int id) => id));
 
-        using var response = await app.Http.PostAsync("seven", null);
+        using var response = await app.Http.PostAsync("seven", content: null);
 
         (response.StatusCode, await response.Content.ReadAsStringAsync()).ShouldBe((HttpStatusCode.BadRequest, ""));
     }
@@ -134,32 +134,44 @@ public sealed class SpellingTests
         });
 
         var (id, text) = app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem();
-        id.ShouldBe(20);
+        id.ShouldBe(LogEventIds.UnknownPlaceholderTypes);
         text.ShouldContain(": {id} of by-hand/{id}, {body:id|hash} of element, {id} of record/{id}. ");
     }
 
     public sealed record Masked(string Address)
     {
-        public static bool TryParse(string text, out Masked masked) => (masked = new Masked(text)) is not null;
+        public static bool TryParse(string text, out Masked masked)
+        {
+            masked = new Masked(text);
+            return true;
+        }
 
         public override string ToString() => $"{Address[0]}***";
     }
 
     public sealed record Wrapped(int Value)
     {
-        public static bool TryParse(string text, out Wrapped value) => (value = new Wrapped(int.Parse(text, CultureInfo.InvariantCulture))) is not null;
+        public static bool TryParse(string text, out Wrapped value)
+        {
+            value = new Wrapped(int.Parse(text, CultureInfo.InvariantCulture));
+            return true;
+        }
     }
 
     public sealed record WithoutText(string Value, int Length)
     {
-        public static bool TryParse(string text, out WithoutText value) => (value = new WithoutText(text, text.Length)) is not null;
+        public static bool TryParse(string text, out WithoutText value)
+        {
+            value = new WithoutText(text, text.Length);
+            return true;
+        }
     }
 
     public sealed record Booking(Stay Stay, Dictionary<string, int> Rooms);
 
-    public sealed record Stay([property: JsonPropertyName("on"), JsonConverter(typeof(DayFirst))] DateOnly? Day);
+    public sealed record Stay([property: JsonPropertyName("on"), JsonConverter(typeof(DayFirstConverter))] DateOnly? Day);
 
-    private sealed class DayFirst : JsonConverter<DateOnly>
+    private sealed class DayFirstConverter : JsonConverter<DateOnly>
     {
         public override DateOnly Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             DateOnly.ParseExact(reader.GetString()!, "dd/MM/yyyy", CultureInfo.InvariantCulture);

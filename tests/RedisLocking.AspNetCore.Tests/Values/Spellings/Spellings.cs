@@ -11,17 +11,17 @@ internal static class Spellings
     /// <summary>The generators, keyed by the property name in <see cref="AllTypes"/>.</summary>
     public static readonly Dictionary<string, Func<Random, string>> ByType = new()
     {
-        [nameof(AllTypes.Count)] = Integer,
-        [nameof(AllTypes.Large)] = Integer,
-        [nameof(AllTypes.Own)] = Integer,
+        [nameof(AllTypes.Count)] = SpellInteger,
+        [nameof(AllTypes.Large)] = SpellInteger,
+        [nameof(AllTypes.Own)] = SpellInteger,
         [nameof(AllTypes.Text)] = random => random.Pick("7", "07", "a", "A", "true", "True"),
-        [nameof(AllTypes.Price)] = Fraction,
-        [nameof(AllTypes.Weight)] = Fraction,
-        [nameof(AllTypes.Id)] = random => random.AnyCase(random.Pick(Ids).ToString(random.Pick("D", "D", "D", "N", "B", "P"))),
+        [nameof(AllTypes.Price)] = SpellFraction,
+        [nameof(AllTypes.Weight)] = SpellFraction,
+        [nameof(AllTypes.Id)] = random => random.RandomizeCase(random.Pick(Ids).ToString(random.Pick("D", "D", "D", "N", "B", "P"))),
         [nameof(AllTypes.Weekday)] = random => random.Pick("Monday", "monday", "1", "01", "Friday", "FRIDAY", "5"),
-        [nameof(AllTypes.Flag)] = random => random.AnyCase(random.Pick("true", "false", "True")),
-        [nameof(AllTypes.Time)] = Timestamp,
-        [nameof(AllTypes.Instant)] = Timestamp,
+        [nameof(AllTypes.Flag)] = random => random.RandomizeCase(random.Pick("true", "false", "True")),
+        [nameof(AllTypes.Time)] = SpellTimestamp,
+        [nameof(AllTypes.Instant)] = SpellTimestamp,
         [nameof(AllTypes.Day)] = random => random.Pick("2030-01-02", "2030-1-2", "2 Jan 2030", "2030-02-01", "1 February 2030"),
         [nameof(AllTypes.Hour)] = random => random.Pick("15:00", "15:00:00", "15:00:00.000", "3:00 PM", "03:00", "03:00:00"),
         [nameof(AllTypes.Length)] = random => random.Pick("01:00:00", "1:00", "0.01:00:00", "1.00:00:00", "1"),
@@ -29,14 +29,14 @@ internal static class Spellings
 
     private static T Pick<T>(this Random random, params T[] all) => all[random.Next(all.Length)];
 
-    private static string AnyCase(this Random random, string text) => random.Pick(text, text.ToUpperInvariant());
+    private static string RandomizeCase(this Random random, string text) => random.Pick(text, text.ToUpperInvariant());
 
-    private static string Integer(Random random) => random.Pick("", "", "", "0", "00", "+", "-", "0x", "#") + random.Pick("0", "7", "10");
+    private static string SpellInteger(Random random) => random.Pick("", "", "", "0", "00", "+", "-", "0x", "#") + random.Pick("0", "7", "10");
 
-    private static string Fraction(Random random) =>
+    private static string SpellFraction(Random random) =>
         random.Pick("", "", "0", "-") + random.Pick("0", "0.0", "1.5", "1.50", "15e-1", "1000", "1,000", "0.00001", "1e-5");
 
-    private static string Timestamp(Random random) =>
+    private static string SpellTimestamp(Random random) =>
         random.Pick(
             "2030-01-02T03:00:00Z", "2030-01-02T03:00Z", "2030-01-02T03:00:00.000Z",
             "2030-01-02T04:00:00Z", "2030-01-02T04:00:00.0Z", "2030-01-02T03:00:00.001Z");
@@ -72,7 +72,10 @@ public sealed class AllTypes
 
     public TimeSpan? Length { get; set; }
 
-    public object? Only() => typeof(AllTypes).GetProperties().Select(property => property.GetValue(this)).SingleOrDefault(value => value is not null);
+    /// <summary>Returns the value of the only property that is set, or null if none is set.</summary>
+    public object? GetSingleValue() => typeof(AllTypes).GetProperties()
+        .Select(property => property.GetValue(this))
+        .SingleOrDefault(value => value is not null);
 }
 
 /// <summary>A custom identifier type.</summary>
