@@ -7,8 +7,8 @@ namespace RedisLocking.Matrix.Tests;
 /// <summary>Runs the matrix once for all tests. <c>MATRIX_SEED</c> is the first seed, and <c>MATRIX_SEEDS</c> is the number of seeds.</summary>
 public sealed class MatrixRun : IAsyncLifetime
 {
-    private readonly int _firstSeed = Setting("MATRIX_SEED");
-    private readonly int _seeds = Setting("MATRIX_SEEDS");
+    private readonly int _firstSeed = ReadSetting("MATRIX_SEED");
+    private readonly int _seeds = ReadSetting("MATRIX_SEEDS");
     private int _applications;
     private int _endpoints;
 
@@ -49,5 +49,5 @@ public sealed class MatrixRun : IAsyncLifetime
         }
     }
 
-    private static int Setting(string name) => int.Parse(Environment.GetEnvironmentVariable(name) ?? "1", CultureInfo.InvariantCulture);
+    private static int ReadSetting(string name) => int.Parse(Environment.GetEnvironmentVariable(name) ?? "1", CultureInfo.InvariantCulture);
 }

@@ -22,13 +22,13 @@ public sealed class MatrixTests(MatrixRun run, ITestOutputHelper output) : IClas
     public void Handler_runs_unlocked_after_a_startup_warning_only_in_permitted_cases() => ShouldNotFind(Fault.RunsUnlockedAfterWarning);
 
     [Fact]
-    public void A_held_lock_gives_409_and_a_request_releases_its_lock() => ShouldNotFind(Fault.ConflictIsNot409, Fault.LockStaysHeld);
+    public void A_held_lock_results_in_409_and_a_request_releases_its_lock() => ShouldNotFind(Fault.ConflictIsNot409, Fault.LockStaysHeld);
 
     [Fact]
     public void Startup_fails_only_for_an_incomplete_ForRoute_call() => ShouldNotFind(Fault.StartFails);
 
     [Fact]
-    public void Uncontended_request_receives_the_same_response_as_without_the_library() => ShouldNotFind(Fault.AnswerChanges);
+    public void Uncontended_request_receives_the_same_response_as_without_the_library() => ShouldNotFind(Fault.ResponseChanges);
 
     [Fact]
     public void Conventions_and_filter_factories_run_as_often_as_without_the_library() => ShouldNotFind(Fault.CallCountChanges);
@@ -49,13 +49,15 @@ public sealed class MatrixTests(MatrixRun run, ITestOutputHelper output) : IClas
     }
 
     [Fact]
-    public void Every_endpoint_variant_is_tested_with_a_conflict() => GetValues(EndpointDimensions).Except(run.Report.CoordinatesThatConflicted).ShouldBeEmpty();
+    public void Every_endpoint_variant_is_tested_with_a_conflict() =>
+        GetValues(EndpointDimensions).Except(run.Report.CoordinatesThatConflicted).ShouldBeEmpty();
 
     private static IEnumerable<Enum> GetValues(Type[] dimensions) => dimensions.SelectMany(dimension => Enum.GetValues(dimension).Cast<Enum>());
 
     private void ShouldNotFind(params Fault[] faults)
     {
-        if (Failure.Describe(run.Report.Failures.Where(failure => faults.Contains(failure.Fault))) is { Length: > 0 } failures)
-            Assert.Fail($"{run.Seeds}\n{failures}");
+        var description = Failure.Describe(run.Report.Failures.Where(failure => faults.Contains(failure.Fault)));
+        if (description.Length > 0)
+            Assert.Fail($"{run.Seeds}\n{description}");
     }
 }

@@ -10,10 +10,10 @@ using RedisLocking.Matrix.Tests.Handlers;
 
 namespace RedisLocking.Matrix.Tests.Applications;
 
-/// <summary>Maps the handlers of an application. If <paramref name="locks"/> is false, it omits only the RedisLocking calls.</summary>
-internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bool locks)
+/// <summary>Maps the handlers of an application. If <paramref name="usesLocking"/> is false, it omits only the RedisLocking calls.</summary>
+internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bool usesLocking)
 {
-    private const string Conventional = "{controller}/{action}/{itemId?}";
+    private const string ConventionalRoute = "{controller}/{action}/{itemId?}";
 
     // FastEndpoints stores its configuration in static fields, so only one FastEndpoints application can exist at a time.
     private static readonly AsyncLocal<Mapping> CurrentFastEndpointsMapping = new();
@@ -26,7 +26,7 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
         app.UseRequestDecompression();
         if (_application.Hosting is Hosting.Blazor)
             app.UseAntiforgery();
-        if (locks && _application.Pipeline is Pipeline.UseLocking or Pipeline.AddRedisLocksAndUseLocking)
+        if (usesLocking && _application.Pipeline is Pipeline.UseLocking or Pipeline.AddRedisLocksAndUseLocking)
             app.UseLocking();
         if (_application.HasOpenApi)
             app.MapOpenApi();
@@ -50,9 +50,9 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
     private void AddMvcRoutes(IRouteBuilder routes)
     {
         if (_application.HasConventionalRoutes)
-            routes.MapRoute("first", Conventional);
+            routes.MapRoute("first", ConventionalRoute);
         if (_application is { HasConventionalRoutes: true, HasTwoRoutes: true })
-            routes.MapRoute("second", $"again/{Conventional}");
+            routes.MapRoute("second", $"again/{ConventionalRoute}");
     }
 
     private void MapEndpoints(IEndpointRouteBuilder parent)
@@ -60,14 +60,14 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
         // A lock on one minimal API must not affect the other endpoints, whatever their framework.
         var unrelated = parent.MapPost("/unrelated/{id}", (int id) => id);
         AddConventionAndFilter(unrelated);
-        if (locks)
+        if (usesLocking)
             unrelated.RequireLock("unrelated:{id}");
 
         if (_application.Routing is Routing.NestedGroups || _application.Attachment is Attachment.RequireLockOnGroup)
         {
             var isNested = _application.Routing is Routing.NestedGroups;
             var outer = parent.MapGroup(isNested ? "/outer" : "");
-            if (locks && _application.Attachment is Attachment.RequireLockOnGroup)
+            if (usesLocking && _application.Attachment is Attachment.RequireLockOnGroup)
                 outer.RequireLock(plan.Endpoints[0].Lock);
             parent = isNested ? outer.MapGroup("/inner") : outer;
         }
@@ -91,7 +91,7 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
     private IEndpointConventionBuilder? Map(IEndpointRouteBuilder parent, string prefix)
     {
         if (_application.HasConventionalRoutes)
-            return parent.MapControllerRoute($"route{prefix}", $"{prefix}/{Conventional}");
+            return parent.MapControllerRoute($"route{prefix}", $"{prefix}/{ConventionalRoute}");
 
         var needsGroup = prefix.Length > 0 || (_application.UsesForRoute && _application.Hosting is Hosting.MinimalApi or Hosting.FastEndpoints);
         var group = needsGroup ? parent.MapGroup(prefix) : null;
@@ -150,26 +150,27 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
 
     private static void ConfigureFastEndpoints(Config config)
     {
-        config.Endpoints.Configurator = endpoint => endpoint.Options(builder => CurrentFastEndpointsMapping.Value!.AttachToEndpoint(builder, endpoint.EndpointType));
+        config.Endpoints.Configurator = endpoint =>
+            endpoint.Options(builder => CurrentFastEndpointsMapping.Value!.AttachToEndpoint(builder, endpoint.EndpointType));
         if (!config.Serializer.Options.AllowTrailingCommas)
             Frameworks.Configure(config.Serializer.Options, Binding.AllJsonSettings);
     }
 
     private void AttachToEndpoint(RouteHandlerBuilder builder, Type type)
     {
-        if (locks && _application.Attachment is Attachment.WithLockAttributesOf or Attachment.OnRequestClass)
+        if (usesLocking && _application.Attachment is Attachment.WithLockAttributesOf or Attachment.OnRequestClass)
             builder.WithLockAttributesOf(type);
-        if (locks && _application.Attachment is Attachment.RequireLockOnBuilder)
+        if (usesLocking && _application.Attachment is Attachment.RequireLockOnBuilder)
             builder.RequireLock(plan.Endpoints.Single(endpoint => endpoint.Name == type.Name).Lock);
     }
 
     private void AttachToBuilder(IEndpointConventionBuilder? builder, params Entrance[] entrances)
     {
-        if (locks && _application is { Attachment: Attachment.RequireLockOnBuilder, SharesTemplate: true })
+        if (usesLocking && _application is { Attachment: Attachment.RequireLockOnBuilder, SharesTemplate: true })
             builder!.RequireLock(plan.Endpoints[0].Lock);
 
         var selected = entrances.Where(entrance => entrance is Entrance.FirstRoute || _application.Attachment is Attachment.ForBothRoutes).ToList();
-        if (locks && _application.UsesForRoute && selected.Count > 0)
+        if (usesLocking && _application.UsesForRoute && selected.Count > 0)
         {
             foreach (var endpoint in plan.Endpoints)
                 builder!.ForRoute([.. selected.Select(endpoint.GetFullRoute)]).RequireLock(endpoint.Lock);

@@ -17,15 +17,15 @@ internal sealed partial record RequestOutcome(int Status, string? ContentType, s
     public bool IsAccepted => Status is >= 200 and < 400;
 
     public bool Matches(RequestOutcome other) =>
-        (Status, ContentType, WithoutTrace(Body), FilterCalls) == (other.Status, other.ContentType, WithoutTrace(other.Body), other.FilterCalls)
+        (Status, ContentType, RemoveTraceId(Body), FilterCalls) == (other.Status, other.ContentType, RemoveTraceId(other.Body), other.FilterCalls)
         && StructuralComparisons.StructuralEqualityComparer.Equals(Runs, other.Runs);
 
     public override string ToString() => $"{Status} [{ContentType}] {Body} ({FilterCalls} filter calls)";
 
-    private static string WithoutTrace(string body) => Trace().Replace(body, "");
+    private static string RemoveTraceId(string body) => TraceIdRegex().Replace(body, "");
 
     [GeneratedRegex("\"trace_?Id\":\"[^\"]*\"", RegexOptions.IgnoreCase, matchTimeoutMilliseconds: 10_000)]
-    private static partial Regex Trace();
+    private static partial Regex TraceIdRegex();
 }
 
 /// <summary>Runs the application of a plan on a test server, with or without RedisLocking.</summary>
@@ -36,7 +36,7 @@ internal sealed class RunningApplication : IAsyncDisposable
     private readonly Mapping _mapping;
     private HttpClient? _client;
 
-    public RunningApplication(Plan plan, Assembly handlers, bool locks)
+    public RunningApplication(Plan plan, Assembly handlers, bool usesLocking)
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = "Production" });
         builder.WebHost.UseTestServer();
@@ -47,14 +47,14 @@ internal sealed class RunningApplication : IAsyncDisposable
             builder.Host.UseServiceProviderFactory(new AutofacServiceProviderFactory());
 
         List<ServiceDescriptor> registeredBefore = [.. builder.Services];
-        if (locks && plan.Application.IsRecommended)
+        if (usesLocking && plan.Application.IsRecommended)
             builder.AddRedisLocks().Services.AddInMemoryLocking();
-        else if (locks)
+        else if (usesLocking)
             builder.Services.AddInMemoryLocking().AddEndpointLocking();
         RegistrationChanges = [.. Registrations.FindChanges(registeredBefore, builder.Services)];
 
         _app = builder.Build();
-        _mapping = new(plan, handlers, Calls, locks);
+        _mapping = new(plan, handlers, Calls, usesLocking);
     }
 
     public IReadOnlyList<string> RegistrationChanges { get; }
@@ -80,12 +80,12 @@ internal sealed class RunningApplication : IAsyncDisposable
         {
             using var response = await _client!.SendAsync(message);
             var body = await response.Content.ReadAsStringAsync();
-            return new((int)response.StatusCode, response.Content.Headers.ContentType?.ToString(), body, _probe.Take(), _probe.TakeFilterCalls());
+            return TakeOutcome((int)response.StatusCode, response.Content.Headers.ContentType?.ToString(), body);
         }
         catch (Exception failure)
         {
             // The test server rethrows an exception for which a real server would return 500.
-            return new(500, null, $"{failure.GetType().Name}: {failure.Message}", _probe.Take(), _probe.TakeFilterCalls());
+            return TakeOutcome(500, contentType: null, $"{failure.GetType().Name}: {failure.Message}");
         }
     }
 
@@ -95,5 +95,12 @@ internal sealed class RunningApplication : IAsyncDisposable
     {
         _client?.Dispose();
         await _app.DisposeAsync();
+    }
+
+    private RequestOutcome TakeOutcome(int status, string? contentType, string body)
+    {
+        var values = _probe.TakeValues();
+        var filterCalls = _probe.TakeFilterCalls();
+        return new(status, contentType, body, values, filterCalls);
     }
 }

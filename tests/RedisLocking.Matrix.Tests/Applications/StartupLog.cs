@@ -18,7 +18,7 @@ internal sealed partial class StartupLog : ILoggerProvider, ILogger
 
     /// <summary>Gets the entries that mention the endpoint, or that mention its placeholder and no other endpoint.</summary>
     public IEnumerable<LogLine> FindEntries(EndpointCell endpoint) =>
-        _lines.Where(line => Mentions(line, endpoint.Name) || (Mentions(line, endpoint.Placeholder) && !AnyEndpoint().IsMatch(line.Text)));
+        _lines.Where(line => Mentions(line, endpoint.Name) || (Mentions(line, endpoint.Placeholder) && !EndpointNameRegex().IsMatch(line.Text)));
 
     public ILogger CreateLogger(string categoryName) => categoryName.StartsWith("RedisLocking", StringComparison.Ordinal) ? this : NullLogger.Instance;
 
@@ -37,5 +37,5 @@ internal sealed partial class StartupLog : ILoggerProvider, ILogger
     private static bool Mentions(LogLine line, string name) => line.Text.Contains(name, StringComparison.OrdinalIgnoreCase);
 
     [GeneratedRegex(@"Item\d{3}", RegexOptions.IgnoreCase)]
-    private static partial Regex AnyEndpoint();
+    private static partial Regex EndpointNameRegex();
 }

@@ -20,10 +20,10 @@ internal sealed partial class TestRequest
     public TestRequest(RequestCell cell)
     {
         _cell = cell;
-        Put(cell.SecondCarrier, Values.SecondValue(cell.Endpoint.Kind));
+        AddValue(cell.SecondCarrier, Values.GetSecondValue(cell.Endpoint.Kind));
         if (cell.Carrier.IsTwice())
-            Put(cell.Carrier, Values.SecondValue(cell.Endpoint.Kind));
-        Put(cell.Carrier, Values.Text(cell.Endpoint.Kind, cell.Spelling)!);
+            AddValue(cell.Carrier, Values.GetSecondValue(cell.Endpoint.Kind));
+        AddValue(cell.Carrier, Values.GetText(cell.Endpoint.Kind, cell.Spelling)!);
         if (IsBlazor && _form.Count > 0)
             _form.Add(("_handler", "form"));
     }
@@ -33,13 +33,19 @@ internal sealed partial class TestRequest
     // Blazor rejects a POST request without a form.
     private HttpMethod Method => IsBlazor && _form.Count == 0 ? HttpMethod.Get : HttpMethod.Post;
 
-    private string Address =>
-        $"{_cell.Application.Prefix(_cell.Entrance)}/{_cell.Endpoint.Name}/Run{(_routeValue is null ? "" : $"/{Uri.EscapeDataString(_routeValue)}")}"
-        + (_query.Count == 0 ? "" : $"?{UrlEncoded(_query)}");
+    private string Address
+    {
+        get
+        {
+            var routeSegment = _routeValue is null ? "" : $"/{Uri.EscapeDataString(_routeValue)}";
+            var query = _query.Count == 0 ? "" : $"?{UrlEncode(_query)}";
+            return $"{_cell.Application.Prefix(_cell.Entrance)}/{_cell.Endpoint.Name}/Run{routeSegment}{query}";
+        }
+    }
 
     public HttpRequestMessage ToMessage()
     {
-        var (type, text) = Body();
+        var (type, text) = GetBody();
         var message = new HttpRequestMessage(Method, Address);
         if (_headers.Count > 0)
             message.Headers.TryAddWithoutValidation(EndpointCell.HeaderName, _headers);
@@ -58,12 +64,12 @@ internal sealed partial class TestRequest
 
     public override string ToString()
     {
-        var (type, text) = Body();
+        var (type, text) = GetBody();
         var headers = string.Concat(_headers.Select(value => $" [{EndpointCell.HeaderName}: {value}]"));
         return $"{Method} {Address}{headers}{(type is null ? "" : $" [{type}] {text}")}";
     }
 
-    private void Put(Carrier carrier, string value)
+    private void AddValue(Carrier carrier, string value)
     {
         var key = carrier switch
         {
@@ -81,18 +87,18 @@ internal sealed partial class TestRequest
         else if (carrier.IsForm())
             _form.Add((key, value));
         else if (carrier.IsJson())
-            _json = Json(carrier, value);
+            _json = CreateJson(carrier, value);
     }
 
-    private string Json(Carrier carrier, string value)
+    private string CreateJson(Carrier carrier, string value)
     {
         var name = _cell.Application.JsonName;
-        var property = $"\"{name}\":{Token(value)}";
+        var property = $"\"{name}\":{ToJsonValue(value)}";
         return carrier switch
         {
-            Carrier.JsonInCapitals => $$"""{"{{name.ToUpperInvariant()}}":{{Token(value)}}}""",
-            Carrier.JsonWithEscapes => $$"""{"{{Escaped(name)}}":"{{Escaped(value)}}"}""",
-            Carrier.JsonWithDuplicate => $$"""{"{{name}}":{{Token(Values.SecondValue(_cell.Endpoint.Kind))}},{{property}}}""",
+            Carrier.JsonInCapitals => $$"""{"{{name.ToUpperInvariant()}}":{{ToJsonValue(value)}}}""",
+            Carrier.JsonWithEscapes => $$"""{"{{EscapeEveryCharacter(name)}}":"{{EscapeEveryCharacter(value)}}"}""",
+            Carrier.JsonWithDuplicate => $$"""{"{{name}}":{{ToJsonValue(Values.GetSecondValue(_cell.Endpoint.Kind))}},{{property}}}""",
             Carrier.JsonWithQuotedValue => $$"""{"{{name}}":{{JsonSerializer.Serialize(value)}}}""",
             Carrier.JsonWithTrailingComma => $"{{{property},}}",
             Carrier.JsonWithComment => $"{{/* a comment */{property}}}",
@@ -102,19 +108,19 @@ internal sealed partial class TestRequest
         };
     }
 
-    private (string? Type, string Text) Body() => _cell.Carrier switch
+    private (string? Type, string Text) GetBody() => _cell.Carrier switch
     {
         Carrier.TextJson => ("text/json", _json!),
         Carrier.Utf16Json => ("application/json; charset=utf-16", _json!),
-        Carrier.Multipart or Carrier.PrefixedMultipart => ("multipart/form-data; boundary=part", $"{string.Concat(_form.Select(Part))}--part--\r\n"),
+        Carrier.Multipart or Carrier.PrefixedMultipart => ("multipart/form-data; boundary=part", $"{string.Concat(_form.Select(FormatPart))}--part--\r\n"),
         _ when _json is not null => ("application/json", _json),
-        _ when _form.Count > 0 => ("application/x-www-form-urlencoded", UrlEncoded(_form)),
+        _ when _form.Count > 0 => ("application/x-www-form-urlencoded", UrlEncode(_form)),
         _ => (null, ""),
     };
 
-    private string Token(string value)
+    private string ToJsonValue(string value)
     {
-        var isNumber = _cell.Endpoint.Kind is not Kind.Text && JsonNumber().IsMatch(value);
+        var isNumber = _cell.Endpoint.Kind is not Kind.Text && JsonNumberRegex().IsMatch(value);
         var token = isNumber ? value : JsonSerializer.Serialize(value);
         return _cell.Endpoint.Kind is Kind.NumberList ? $"[{token},9]" : token;
     }
@@ -127,13 +133,14 @@ internal sealed partial class TestRequest
         return compressed.ToArray();
     }
 
-    private static string Escaped(string text) => string.Concat(text.Select(character => $"\\u{(int)character:x4}"));
+    private static string EscapeEveryCharacter(string text) => string.Concat(text.Select(character => $"\\u{(int)character:x4}"));
 
-    private static string Part((string Key, string Value) field) => $"--part\r\nContent-Disposition: form-data; name=\"{field.Key}\"\r\n\r\n{field.Value}\r\n";
+    private static string FormatPart((string Key, string Value) field) =>
+        $"--part\r\nContent-Disposition: form-data; name=\"{field.Key}\"\r\n\r\n{field.Value}\r\n";
 
-    private static string UrlEncoded(List<(string Key, string Value)> fields) =>
+    private static string UrlEncode(List<(string Key, string Value)> fields) =>
         string.Join('&', fields.Select(field => $"{Uri.EscapeDataString(field.Key)}={Uri.EscapeDataString(field.Value)}"));
 
     [GeneratedRegex(@"^(0|[1-9]\d*)(\.\d+)?(e-?\d+)?$")]
-    private static partial Regex JsonNumber();
+    private static partial Regex JsonNumberRegex();
 }

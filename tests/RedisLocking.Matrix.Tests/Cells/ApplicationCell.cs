@@ -82,7 +82,7 @@ internal sealed record ApplicationCell(
 
     public bool HasOpenApi => Hosting is Hosting.MinimalApi or Hosting.ApiControllers or Hosting.FastEndpoints;
 
-    /// <summary>Whether the framework searches multiple locations of a request for a value.</summary>
+    /// <summary>Gets a value indicating whether the framework searches multiple locations of a request for a value.</summary>
     public bool SearchesForValues => Hosting is not (Hosting.MinimalApi or Hosting.ApiControllers or Hosting.Blazor);
 
     public bool HasTwoRoutes => Routing is Routing.TwoRoutesOfOneBuilder or Routing.TwoRoutesOfTwoBuilders;
@@ -91,12 +91,12 @@ internal sealed record ApplicationCell(
 
     public bool OmitsSecondRoute => Attachment is Attachment.ForRoute && HasTwoRoutes;
 
-    /// <summary>Whether one convention gives all endpoints the same template.</summary>
+    /// <summary>Gets a value indicating whether one convention gives all endpoints the same template.</summary>
     public bool SharesTemplate =>
         Attachment is Attachment.RequireLockOnGroup
         || (Attachment is Attachment.RequireLockOnBuilder && Hosting is not (Hosting.MinimalApi or Hosting.FastEndpoints));
 
-    /// <summary>FastEndpoints stores its serializer in a static field, so all its applications have the same JSON settings.</summary>
+    /// <summary>Gets the JSON settings. They are the same for all FastEndpoints applications, which share a static serializer.</summary>
     public Binding JsonSettings => Hosting is Hosting.FastEndpoints ? Binding.AllJsonSettings : Binding;
 
     public string JsonName => JsonSettings is Binding.SnakeCase or Binding.AllJsonSettings ? "item_id" : "itemId";

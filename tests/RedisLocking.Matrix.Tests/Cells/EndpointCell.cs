@@ -19,7 +19,7 @@ internal enum Shape
 
 internal enum Kind { Text, Number, OptionalNumber, Fraction, Guid, Enumeration, Date, NumberList }
 
-/// <summary>What the handler returns.</summary>
+/// <summary>Specifies what the handler returns.</summary>
 internal enum ReturnValue
 {
     PlainText,
@@ -54,10 +54,10 @@ internal sealed record EndpointCell(
 
     public LockedAttribute Lock => NeverRejects ? new($"v:{Placeholder}") : new($"v:{Placeholder}") { WhenValueIsMissing = WhenMissing };
 
-    /// <summary>Whether invalid requests must also receive the same response as without RedisLocking.</summary>
+    /// <summary>Gets a value indicating whether invalid requests must also receive the same response as without RedisLocking.</summary>
     public bool NeverRejects => Application.IsRecommended && WhenMissing is WhenValueIsMissing.Proceed;
 
-    /// <summary>The carrier that matches the placeholder's source.</summary>
+    /// <summary>Gets the carrier that matches the placeholder's source.</summary>
     public Carrier DefaultCarrier => Shape switch
     {
         Shape.RouteParameter => Carrier.Route,
@@ -72,11 +72,11 @@ internal sealed record EndpointCell(
 
     public bool RequiresRouteValue => Shape is Shape.RouteParameter && !Application.HasConventionalRoutes;
 
-    /// <summary>The last segment of the route. It's optional if the route is only an alternative to the placeholder's source.</summary>
+    /// <summary>Gets the last segment of the route. It's optional if the route is only an alternative to the placeholder's source.</summary>
     public string RouteParameter => (Application, Shape) switch
     {
         ({ HasConventionalRoutes: true }, _) => "{itemId?}",
-        ({ Hosting: Hosting.Blazor }, Shape.RouteParameter) => $"{{itemId{Values.RouteConstraint(Kind)}}}",
+        ({ Hosting: Hosting.Blazor }, Shape.RouteParameter) => $"{{itemId{Values.GetRouteConstraint(Kind)}}}",
         (_, Shape.RouteParameter) => "{itemId}",
         ({ SearchesForValues: true }, not (Shape.QueryParameter or Shape.Model)) => "{itemId?}",
         _ => "",

@@ -35,8 +35,10 @@ internal enum Carrier
     CompressedLargeJson,
 }
 
+/// <summary>Specifies how a request writes its value.</summary>
 internal enum Spelling { Documented, Unusual, Rare, Padded, DefaultOfType, Empty, WithBrace, WithControlCharacter, TooLong }
 
+/// <summary>Specifies which route of a handler a request uses.</summary>
 internal enum Entrance { FirstRoute, SecondRoute }
 
 /// <summary>Describes one request. <paramref name="SecondCarrier"/> is the carrier of a second, different value.</summary>
@@ -44,7 +46,7 @@ internal sealed record RequestCell(EndpointCell Endpoint, Entrance Entrance, Car
 {
     public ApplicationCell Application => Endpoint.Application;
 
-    /// <summary>Whether the request has exactly one value, in the placeholder's source.</summary>
+    /// <summary>Gets a value indicating whether the request has exactly one value, in the placeholder's source.</summary>
     public bool IsPlain => Carrier == Endpoint.DefaultCarrier && SecondCarrier is Carrier.None;
 
     public IEnumerable<Enum> EndpointCoordinates =>
@@ -55,7 +57,8 @@ internal sealed record RequestCell(EndpointCell Endpoint, Entrance Entrance, Car
 
     public IEnumerable<Enum> Coordinates => [.. EndpointCoordinates, Carrier, Spelling];
 
-    public override string ToString() => $"{Endpoint}; {Entrance}, {Carrier}, {Spelling}{(SecondCarrier is Carrier.None ? "" : $", another value in {SecondCarrier}")}";
+    public override string ToString() =>
+        $"{Endpoint}; {Entrance}, {Carrier}, {Spelling}{(SecondCarrier is Carrier.None ? "" : $", another value in {SecondCarrier}")}";
 }
 
 internal static class Carriers

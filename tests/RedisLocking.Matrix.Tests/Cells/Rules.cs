@@ -12,12 +12,15 @@ internal static class Rules
     public static bool IsValid(RequestCell request)
     {
         var (endpoint, entrance, carrier, spelling, secondCarrier) = request;
-        return (entrance is Entrance.FirstRoute || request.Application.HasTwoRoutes)
+        var routeExists = entrance is Entrance.FirstRoute || request.Application.HasTwoRoutes;
+        var matchesRoute = !endpoint.RequiresRouteValue || carrier is Carrier.Route || secondCarrier is Carrier.Route;
+        var allowsSecondValue = spelling is not Spelling.DefaultOfType && AreCompatible(carrier, secondCarrier);
+        return routeExists
             && CanCarry(endpoint, carrier)
             && CanCarry(endpoint, secondCarrier)
             && CanSpell(request)
-            && (!endpoint.RequiresRouteValue || carrier is Carrier.Route || secondCarrier is Carrier.Route)
-            && (secondCarrier is Carrier.None || (spelling is not Spelling.DefaultOfType && AreCompatible(carrier, secondCarrier)));
+            && matchesRoute
+            && (secondCarrier is Carrier.None || allowsSecondValue);
     }
 
     private static bool CanRoute(ApplicationCell application) => application.Routing switch
@@ -99,7 +102,7 @@ internal static class Rules
         _ => endpoint.Shape is not (Shape.JsonBody or Shape.Header),
     };
 
-    private static bool CanSpell(RequestCell request) => Values.Text(request.Endpoint.Kind, request.Spelling) is not null && request.Spelling switch
+    private static bool CanSpell(RequestCell request) => Values.GetText(request.Endpoint.Kind, request.Spelling) is not null && request.Spelling switch
     {
         Spelling.Documented => true,
         _ when request.Carrier is Carrier.None => false,

@@ -25,71 +25,77 @@ internal sealed class Sampler(int seed)
 
     private readonly Random _random = new(seed);
 
-    public List<Plan> Plans() => [.. BindingPlans(), .. RoutingPlans(), .. SideEffectPlans()];
+    public List<Plan> Plans() => [.. CreateBindingPlans(), .. CreateRoutingPlans(), .. CreateSideEffectPlans()];
 
     /// <summary>Crosses hosting, binding, shape, missing value and carrier. Each application has a lock on every route.</summary>
-    private IEnumerable<Plan> BindingPlans()
+    private IEnumerable<Plan> CreateBindingPlans()
     {
         var candidates = Applications.Where(cell => !cell.SharesTemplate && !cell.OmitsSecondRoute);
-        foreach (var application in OneOfEach(candidates, cell => (cell.Hosting, cell.Binding, cell.Attachment is Attachment.OnRequestClass)))
+        foreach (var application in PickOnePerKey(candidates, cell => (cell.Hosting, cell.Binding, cell.Attachment is Attachment.OnRequestClass)))
         {
             var all = GetEndpoints(application);
-            var endpoints = Named(OneOfEach(all, cell => (cell.Shape, cell.WhenMissing, cell.Accepts)).Union(OneOfEach(all, cell => cell.Kind)).Union(StringEndpoints(all)));
-            yield return new(application, endpoints, [.. endpoints.SelectMany(EveryEncoding)]);
+            var byShape = PickOnePerKey(all, cell => (cell.Shape, cell.WhenMissing, cell.Accepts));
+            var byKind = PickOnePerKey(all, cell => cell.Kind);
+            var strings = PickStringEndpoints(all);
+            var endpoints = AssignNames(byShape.Union(byKind).Union(strings));
+            yield return new(application, endpoints, [.. endpoints.SelectMany(PickRequestsForEveryEncoding)]);
         }
     }
 
     /// <summary>Crosses hosting, routing, attachment and entrance, with few endpoints and plain requests.</summary>
-    private IEnumerable<Plan> RoutingPlans()
+    private IEnumerable<Plan> CreateRoutingPlans()
     {
         var candidates = Applications.Where(cell => cell.Binding is Binding.Default or Binding.AllJsonSettings);
-        foreach (var application in OneOfEach(candidates, cell => (cell.Hosting, cell.Routing, cell.Attachment)))
+        foreach (var application in PickOnePerKey(candidates, cell => (cell.Hosting, cell.Routing, cell.Attachment)))
         {
-            var all = Shuffled(GetEndpoints(application));
-            var endpoints = Named(all.Where(cell => !application.SharesTemplate || (cell.Shape, cell.WhenMissing) == (all[0].Shape, all[0].WhenMissing)).Take(2));
-            yield return new(application, endpoints, [.. endpoints.SelectMany(PlainRequests)]);
+            var all = Shuffle(GetEndpoints(application));
+            var compatible = all.Where(cell => !application.SharesTemplate || (cell.Shape, cell.WhenMissing) == (all[0].Shape, all[0].WhenMissing));
+            var endpoints = AssignNames(compatible.Take(2));
+            yield return new(application, endpoints, [.. endpoints.SelectMany(GetPlainRequests)]);
         }
     }
 
     /// <summary>Crosses hosting, filtering and return value. Each application also has a list, and an enumeration in a JSON body.</summary>
-    private IEnumerable<Plan> SideEffectPlans()
+    private IEnumerable<Plan> CreateSideEffectPlans()
     {
         var candidates = Applications.Where(cell =>
             cell is { IsRecommended: true, Binding: Binding.Default, SharesTemplate: false, OmitsSecondRoute: false }
             && (cell.Hosting is Hosting.MinimalApi || (cell.HasControllers && cell.Routing is Routing.TwoRoutesOfTwoBuilders)));
-        foreach (var application in OneOfEach(candidates, cell => (cell.Hosting, cell.Filtering)))
+        foreach (var application in PickOnePerKey(candidates, cell => (cell.Hosting, cell.Filtering)))
         {
             var all = GetEndpoints(application).Where(cell => cell.NeverRejects).ToArray();
-            var lists = OneOfEach(all.Where(cell => cell.Kind is Kind.NumberList), cell => cell.Shape);
-            var enumerations = OneOfEach(all.Where(cell => cell is { Kind: Kind.Enumeration, Shape: Shape.JsonBody }), cell => cell.Returns);
-            var endpoints = Named(lists.Union(enumerations));
-            yield return new(application, endpoints, [.. endpoints.SelectMany(endpoint => PlainRequests(endpoint).Union(RequestsBoundLate(endpoint)))]);
+            var lists = PickOnePerKey(all.Where(cell => cell.Kind is Kind.NumberList), cell => cell.Shape);
+            var enumerations = PickOnePerKey(all.Where(cell => cell is { Kind: Kind.Enumeration, Shape: Shape.JsonBody }), cell => cell.Returns);
+            var endpoints = AssignNames(lists.Union(enumerations));
+            yield return new(application, endpoints, [.. endpoints.SelectMany(endpoint => GetPlainRequests(endpoint).Union(GetLateBoundRequests(endpoint)))]);
         }
     }
 
-    /// <summary>The requests whose values are known only after model binding.</summary>
-    private static IEnumerable<RequestCell> RequestsBoundLate(EndpointCell endpoint) =>
-        RequestsTo(endpoint, [Carrier.QueryTwice, Carrier.FormTwice, Carrier.LargeJson, Carrier.CompressedLargeJson, Carrier.Utf16Json])
+    /// <summary>Returns the requests whose values are known only after model binding.</summary>
+    private static IEnumerable<RequestCell> GetLateBoundRequests(EndpointCell endpoint) =>
+        GetRequests(endpoint, [Carrier.QueryTwice, Carrier.FormTwice, Carrier.LargeJson, Carrier.CompressedLargeJson, Carrier.Utf16Json])
             .Where(cell => cell is { Entrance: Entrance.FirstRoute, SecondCarrier: Carrier.None, Spelling: Spelling.Unusual or Spelling.DefaultOfType });
 
     /// <summary>Selects string endpoints, because only strings can be invalid in a lock name or be changed by the custom binders.</summary>
-    private EndpointCell[] StringEndpoints(EndpointCell[] all) => OneOfEach(all.Where(cell => cell.Kind is Kind.Text), cell => cell.Shape);
+    private EndpointCell[] PickStringEndpoints(EndpointCell[] all) => PickOnePerKey(all.Where(cell => cell.Kind is Kind.Text), cell => cell.Shape);
 
-    private IEnumerable<RequestCell> EveryEncoding(EndpointCell endpoint)
+    private IEnumerable<RequestCell> PickRequestsForEveryEncoding(EndpointCell endpoint)
     {
-        var all = RequestsTo(endpoint, Enum.GetValues<Carrier>()).ToArray();
+        var all = GetRequests(endpoint, Enum.GetValues<Carrier>()).ToArray();
         var readable = all.Where(cell => cell.Spelling <= Spelling.Unusual).ToArray();
-        var fewestValues = all.Where(cell => cell.SecondCarrier is Carrier.None || (endpoint.RequiresRouteValue && cell.SecondCarrier is Carrier.Route)).ToArray();
-        return OneOfEach(fewestValues.Where(cell => cell.Spelling <= Spelling.Unusual), cell => cell.Carrier)
-            .Union(OneOfEach(fewestValues.Where(cell => cell.Carrier == endpoint.DefaultCarrier), cell => cell.Spelling))
-            .Union(OneOfEach(readable.Where(cell => cell.Carrier == endpoint.DefaultCarrier), cell => cell.SecondCarrier))
-            .Union(OneOfEach(all.Where(cell => cell.Spelling >= Spelling.Empty && cell.SecondCarrier == endpoint.DefaultCarrier), cell => cell.Spelling))
-            .Union(PlainRequests(endpoint).Where(cell => cell.Spelling is Spelling.Documented))
-            .Union(Shuffled(all).Take(3));
+        var fewestValues = all
+            .Where(cell => cell.SecondCarrier is Carrier.None || (endpoint.RequiresRouteValue && cell.SecondCarrier is Carrier.Route))
+            .ToArray();
+        return PickOnePerKey(fewestValues.Where(cell => cell.Spelling <= Spelling.Unusual), cell => cell.Carrier)
+            .Union(PickOnePerKey(fewestValues.Where(cell => cell.Carrier == endpoint.DefaultCarrier), cell => cell.Spelling))
+            .Union(PickOnePerKey(readable.Where(cell => cell.Carrier == endpoint.DefaultCarrier), cell => cell.SecondCarrier))
+            .Union(PickOnePerKey(all.Where(cell => cell.Spelling >= Spelling.Empty && cell.SecondCarrier == endpoint.DefaultCarrier), cell => cell.Spelling))
+            .Union(GetPlainRequests(endpoint).Where(cell => cell.Spelling is Spelling.Documented))
+            .Union(Shuffle(all).Take(3));
     }
 
-    private static IEnumerable<RequestCell> PlainRequests(EndpointCell endpoint) =>
-        RequestsTo(endpoint, [endpoint.DefaultCarrier, Carrier.None]).Where(cell => cell.SecondCarrier is Carrier.None && cell.Spelling <= Spelling.Unusual);
+    private static IEnumerable<RequestCell> GetPlainRequests(EndpointCell endpoint) =>
+        GetRequests(endpoint, [endpoint.DefaultCarrier, Carrier.None]).Where(cell => cell.SecondCarrier is Carrier.None && cell.Spelling <= Spelling.Unusual);
 
     private static EndpointCell[] GetEndpoints(ApplicationCell application) =>
     [
@@ -103,7 +109,7 @@ internal sealed class Sampler(int seed)
            select endpoint,
     ];
 
-    private static IEnumerable<RequestCell> RequestsTo(EndpointCell endpoint, Carrier[] carriers) =>
+    private static IEnumerable<RequestCell> GetRequests(EndpointCell endpoint, Carrier[] carriers) =>
         from entrance in Enum.GetValues<Entrance>()
         from carrier in carriers
         from spelling in Enum.GetValues<Spelling>()
@@ -112,12 +118,13 @@ internal sealed class Sampler(int seed)
         where Rules.IsValid(request)
         select request;
 
-    private static EndpointCell[] Named(IEnumerable<EndpointCell> endpoints) => [.. endpoints.Select((cell, index) => cell with { Name = $"Item{index:000}" })];
+    private static EndpointCell[] AssignNames(IEnumerable<EndpointCell> endpoints) =>
+        [.. endpoints.Select((cell, index) => cell with { Name = $"Item{index:000}" })];
 
-    private T[] OneOfEach<T, TKey>(IEnumerable<T> cells, Func<T, TKey> key) =>
+    private T[] PickOnePerKey<T, TKey>(IEnumerable<T> cells, Func<T, TKey> key) =>
         [.. cells.GroupBy(key).Select(group => group.ElementAt(_random.Next(group.Count())))];
 
-    private T[] Shuffled<T>(T[] cells)
+    private T[] Shuffle<T>(T[] cells)
     {
         T[] copy = [.. cells];
         _random.Shuffle(copy);

@@ -19,14 +19,14 @@ internal static class Values
         [Kind.NumberList] = new("int[]", "", "7", "07", "+7", "0", "8"),
     };
 
-    public static string TypeName(Kind kind) => Rows[kind].TypeName;
+    public static string GetTypeName(Kind kind) => Rows[kind].TypeName;
 
-    public static string RouteConstraint(Kind kind) => Rows[kind].RouteConstraint;
+    public static string GetRouteConstraint(Kind kind) => Rows[kind].RouteConstraint;
 
-    public static string SecondValue(Kind kind) => Rows[kind].SecondValue;
+    public static string GetSecondValue(Kind kind) => Rows[kind].SecondValue;
 
     /// <summary>Gets the text that a client sends, or null if the type has no such spelling.</summary>
-    public static string? Text(Kind kind, Spelling spelling) => (spelling, kind) switch
+    public static string? GetText(Kind kind, Spelling spelling) => (spelling, kind) switch
     {
         (Spelling.Documented, _) => Rows[kind].Documented,
         (Spelling.Unusual, _) => Rows[kind].Unusual,
@@ -40,7 +40,7 @@ internal static class Values
         _ => null,
     };
 
-    /// <summary>The values that identify the locks of a handler's argument. A list has one for each element, and a missing value has none.</summary>
+    /// <summary>Gets the values that identify the locks of a handler's argument. A list has one for each element, and a missing value has none.</summary>
     public static string[] GetLockValues(object? argument, RequestCell request)
     {
         if (argument is int[] list)

@@ -7,7 +7,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
 {
     private readonly ApplicationCell _application = endpoint.Application;
     private readonly string _name = endpoint.Name;
-    private readonly string _type = Values.TypeName(endpoint.Kind);
+    private readonly string _type = Values.GetTypeName(endpoint.Kind);
 
     public string AssemblyAttributes =>
         _application.HasPages ? $"""[assembly: RazorCompiledItem(typeof({_name}View), "mvc.1.0.razor-page", "/Pages/{_name}/Run.cshtml")]""" : "";
@@ -34,11 +34,13 @@ internal sealed class HandlerSource(EndpointCell endpoint)
         _ => "string",
     };
 
-    private string[] Routes => _application.Routing is Routing.TwoRoutesOfOneBuilder ? [endpoint.Pattern(), endpoint.Pattern("/again")] : [endpoint.Pattern()];
+    private string[] Routes => _application.Routing is Routing.TwoRoutesOfOneBuilder
+        ? [endpoint.Pattern(), endpoint.Pattern("/again")]
+        : [endpoint.Pattern()];
 
     private string Parameter => $"{Source} {(HasModel ? $"{_name}Input input" : $"{_type} itemId")}";
 
-    /// <summary>The binding attribute of the parameter. It's omitted if the framework finds the value without it.</summary>
+    /// <summary>Gets the binding attribute of the parameter. It's omitted if the framework finds the value without it.</summary>
     private string Source => (endpoint.Shape, _application.Hosting) switch
     {
         _ when _application is { IsMvc: true, Binding: Binding.OwnBinder } => "[ModelBinder(typeof(LoweringBinder))]",
@@ -52,7 +54,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
     };
 
     private string Model => !HasModel && _application.Hosting is not Hosting.FastEndpoints ? "" : $$"""
-        {{Locked(Attachment.OnRequestClass)}}
+        {{GetLockedAttribute(Attachment.OnRequestClass)}}
         public class {{_name}}Input
         {
             private {{_type}} _itemId;
@@ -70,20 +72,20 @@ internal sealed class HandlerSource(EndpointCell endpoint)
         """;
 
     private string MinimalHandler => $$"""
-        {{Locked(Attachment.WithLockAttributesOf)}}
+        {{GetLockedAttribute(Attachment.WithLockAttributesOf)}}
         public class {{_name}}
         {
             public static Delegate Handler => Run;
-            {{Locked(Attachment.OnHandler)}}
+            {{GetLockedAttribute(Attachment.OnHandler)}}
             public static {{ReturnType}} Run(HttpContext http, {{Parameter}}) => ReturnValues.{{endpoint.Returns}}(Probe.Record(http, {{Value}}));
         }
         """;
 
     private string Controller => $$"""
-        {{Locked(Attachment.OnClass)}} {{(_application.Hosting is Hosting.ApiControllers ? "[ApiController]" : "")}}
+        {{GetLockedAttribute(Attachment.OnClass)}} {{(_application.Hosting is Hosting.ApiControllers ? "[ApiController]" : "")}}
         public class {{_name}}Controller : ControllerBase
         {
-            {{Locked(Attachment.OnHandler)}} {{(_application.HasConventionalRoutes ? "[HttpPost]" : ForEachRoute("HttpPost"))}}
+            {{GetLockedAttribute(Attachment.OnHandler)}} {{(_application.HasConventionalRoutes ? "[HttpPost]" : GetRouteAttributes("HttpPost"))}}
             public IActionResult Run({{Parameter}}) => Ok(ReturnValues.{{endpoint.Returns}}(Probe.Record(HttpContext, {{Value}})));
         }
         """;
@@ -96,7 +98,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
             public {{_name}} Model => null;
             public override Task ExecuteAsync() => Task.CompletedTask;
         }
-        {{Locked(Attachment.OnClass)}} [IgnoreAntiforgeryToken]
+        {{GetLockedAttribute(Attachment.OnClass)}} [IgnoreAntiforgeryToken]
         public class {{_name}} : PageModel
         {
             {{(endpoint.Shape is Shape.FormModel or Shape.Model ? PageWithProperty : PageWithParameter)}}
@@ -112,7 +114,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
         """;
 
     private string Component => $$"""
-        {{Locked(Attachment.OnClass)}} {{ForEachRoute("Blazor.Route")}} [Microsoft.AspNetCore.Antiforgery.RequireAntiforgeryToken(false)]
+        {{GetLockedAttribute(Attachment.OnClass)}} {{GetRouteAttributes("Blazor.Route")}} [Microsoft.AspNetCore.Antiforgery.RequireAntiforgeryToken(false)]
         public class {{_name}} : BlazorPage
         {
             [Blazor.{{ComponentSource}}] public {{(HasModel ? $"{_name}Input Input" : $"{_type} ItemId")}} { get; set; }
@@ -128,7 +130,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
     };
 
     private string FastEndpoint => $$"""
-        {{Locked(Attachment.WithLockAttributesOf)}}
+        {{GetLockedAttribute(Attachment.WithLockAttributesOf)}}
         public class {{_name}} : FastEndpoints.Endpoint<{{_name}}Input>
         {
             public override void Configure()
@@ -141,10 +143,15 @@ internal sealed class HandlerSource(EndpointCell endpoint)
         }
         """;
 
-    private string ForEachRoute(string attribute) => string.Concat(Routes.Select(route => $"[{attribute}(\"{route}\")]"));
+    private string GetRouteAttributes(string attribute) => string.Concat(Routes.Select(route => $"[{attribute}(\"{route}\")]"));
 
-    private string Locked(Attachment place) =>
-        _application.Attachment != place ? ""
-        : endpoint.NeverRejects ? $"""[Locked("{endpoint.Lock.Templates[0]}")]"""
-        : $"""[Locked("{endpoint.Lock.Templates[0]}", WhenValueIsMissing = WhenValueIsMissing.{endpoint.WhenMissing})]""";
+    private string GetLockedAttribute(Attachment target)
+    {
+        if (_application.Attachment != target)
+            return "";
+
+        return endpoint.NeverRejects
+            ? $"""[Locked("{endpoint.Lock.Templates[0]}")]"""
+            : $"""[Locked("{endpoint.Lock.Templates[0]}", WhenValueIsMissing = WhenValueIsMissing.{endpoint.WhenMissing})]""";
+    }
 }

@@ -20,7 +20,7 @@ public sealed class Probe
 
     internal int TakeFilterCalls() => Interlocked.Exchange(ref _filterCalls, 0);
 
-    internal object?[] Take()
+    internal object?[] TakeValues()
     {
         object?[] values = [.. _values];
         _values.Clear();

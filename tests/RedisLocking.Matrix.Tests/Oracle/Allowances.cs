@@ -27,9 +27,13 @@ internal static class Allowances
         ("a body that cannot be read, with inaccessible arguments", [400, 415], (request, _) => HidesArguments(request) && request.Carrier.IsJson()),
     ];
 
-    public static string? FindPermittedRejection(RequestCell request, string? value, RequestOutcome outcome) =>
-        outcome.Runs.Length > 0 || IsNeverRejected(request) ? null
-        : Rejections.FirstOrDefault(rule => rule.Statuses.Contains(outcome.Status) && rule.Applies(request, value)).Name;
+    public static string? FindPermittedRejection(RequestCell request, string? value, RequestOutcome outcome)
+    {
+        if (outcome.Runs.Length > 0 || IsNeverRejected(request))
+            return null;
+
+        return Rejections.FirstOrDefault(rule => rule.Statuses.Contains(outcome.Status) && rule.Applies(request, value)).Name;
+    }
 
     /// <summary>Determines whether the startup failure is the one that's documented for <c>ForRoute</c>.</summary>
     public static bool AllowsStartupFailure(ApplicationCell application, Exception failure) =>

@@ -9,34 +9,38 @@ namespace RedisLocking.Matrix.Tests.Oracle;
 /// <summary>Runs a plan without RedisLocking and then with it, and checks the invariants.</summary>
 internal sealed class Comparison(Plan plan, Report report)
 {
-    private readonly List<(RequestCell Cell, TestRequest Request, RequestOutcome Alone)> _exchanges = [];
-    private JsonNode? _document;
+    // Only Spelling.TooLong produces a value of at least this length.
+    private const int LongValueLength = 1000;
+
+    private readonly List<(RequestCell Cell, TestRequest Request, RequestOutcome Baseline)> _baselines = [];
+    private JsonNode? _baselineOpenApi;
 
     public async Task RunAsync()
     {
         var handlers = HandlerCompiler.Compile(plan.Endpoints);
         var baselineCalls = await RunBaselineAsync(handlers);
 
-        await using var locked = new RunningApplication(plan, handlers, locks: true);
+        await using var locked = new RunningApplication(plan, handlers, usesLocking: true);
         if (!await TryStartAsync(locked))
             return;
 
-        foreach (var (cell, request, alone) in _exchanges)
+        foreach (var (cell, request, baseline) in _baselines)
         {
-            var values = alone.Runs is [var only] ? Values.GetLockValues(only, cell) : [];
-            var free = await locked.SendAsync(request);
+            var values = baseline.Runs is [var only] ? Values.GetLockValues(only, cell) : [];
+            var uncontended = await locked.SendAsync(request);
             report.CountRequest();
-            if ((alone.IsAccepted || cell.Endpoint.NeverRejects) && !free.Matches(alone))
-                CheckChangedResponse(cell, values.FirstOrDefault(), free, $"{request}\nalone: {alone}\nlocked: {free}");
+            if ((baseline.IsAccepted || cell.Endpoint.NeverRejects) && !uncontended.Matches(baseline))
+                CheckChangedResponse(cell, values.FirstOrDefault(), uncontended, $"{request}\nbaseline: {baseline}\nlocked: {uncontended}");
 
-            // A name of this length is valid only with AddRedisLocks.
-            foreach (var value in values.Where(value => value.Length < 1000 || plan.Application.IsRecommended))
-                await ContendAsync(locked, cell, request, value, free);
+            // A lock name with a long value is valid only with AddRedisLocks.
+            foreach (var value in values.Where(value => value.Length < LongValueLength || plan.Application.IsRecommended))
+                await ContendAsync(locked, cell, request, value, uncontended);
         }
 
-        if (_document is not null)
+        if (_baselineOpenApi is not null)
         {
-            foreach (var loss in OpenApiLosses.Find(_document, JsonNode.Parse(await locked.GetOpenApiAsync())))
+            var lockedOpenApi = JsonNode.Parse(await locked.GetOpenApiAsync());
+            foreach (var loss in OpenApiLosses.Find(_baselineOpenApi, lockedOpenApi))
                 report.Fail(Fault.OpenApiLosesEntry, plan.Application, loss);
         }
 
@@ -48,7 +52,7 @@ internal sealed class Comparison(Plan plan, Report report)
 
     private async Task<CallCounts> RunBaselineAsync(Assembly handlers)
     {
-        await using var application = new RunningApplication(plan, handlers, locks: false);
+        await using var application = new RunningApplication(plan, handlers, usesLocking: false);
         await application.StartAsync();
         foreach (var cell in plan.Requests)
         {
@@ -56,13 +60,13 @@ internal sealed class Comparison(Plan plan, Report report)
             var outcome = await application.SendAsync(request);
             report.CountCell(cell, hasRun: outcome.Runs.Length > 0);
             if (outcome.IsAccepted || outcome.Runs.Length > 0 || cell.Endpoint.NeverRejects)
-                _exchanges.Add((cell, request, outcome));
+                _baselines.Add((cell, request, outcome));
             if (MustReachHandler(cell) && (outcome.Runs is not [var value] || Values.GetLockValues(value, cell) is []))
-                report.Fail(Fault.MatrixDoesNotReachHandler, cell, $"{request}\nalone: {outcome}");
+                report.Fail(Fault.MatrixDoesNotReachHandler, cell, $"{request}\nbaseline: {outcome}");
         }
 
         if (plan.Application.HasOpenApi)
-            _document = JsonNode.Parse(await application.GetOpenApiAsync());
+            _baselineOpenApi = JsonNode.Parse(await application.GetOpenApiAsync());
         return application.Calls;
     }
 
@@ -83,32 +87,32 @@ internal sealed class Comparison(Plan plan, Report report)
         }
     }
 
-    private void CheckChangedResponse(RequestCell cell, string? value, RequestOutcome free, string details)
+    private void CheckChangedResponse(RequestCell cell, string? value, RequestOutcome uncontended, string details)
     {
-        if (Allowances.FindPermittedRejection(cell, value, free) is { } reason)
+        if (Allowances.FindPermittedRejection(cell, value, uncontended) is { } reason)
             report.Allow($"rejected: {reason}");
         else
-            report.Fail(Fault.AnswerChanges, cell, details);
+            report.Fail(Fault.ResponseChanges, cell, details);
     }
 
-    private async Task ContendAsync(RunningApplication locked, RequestCell cell, TestRequest request, string value, RequestOutcome free)
+    private async Task ContendAsync(RunningApplication locked, RequestCell cell, TestRequest request, string value, RequestOutcome uncontended)
     {
-        var name = value.Length < 1000 ? LockName.Format($"v:{value}") : LockTemplate.Parse("v:{value}").FormatAnyValue(value);
+        var name = value.Length < LongValueLength ? LockName.Format($"v:{value}") : LockTemplate.Parse("v:{value}").FormatAnyValue(value);
         await using var lease = await locked.Locks.Mutex(name).TryAcquireAsync();
         if (lease is null)
         {
-            report.Fail(Fault.LockStaysHeld, cell, $"{request}\nafter: {free}");
+            report.Fail(Fault.LockStaysHeld, cell, $"{request}\nafter: {uncontended}");
             return;
         }
 
-        var held = await locked.SendAsync(request);
+        var contended = await locked.SendAsync(request);
         report.CountRequest();
-        var details = $"{request}\nwhile {name} is free: {free}\nwhile it is held: {held}";
-        if (held.Runs.Length > 0)
+        var details = $"{request}\nwhile {name} is free: {uncontended}\nwhile it is held: {contended}";
+        if (contended.Runs.Length > 0)
             CheckUnlockedRun(cell, locked.Log, details);
-        else if (held.Status == 409)
+        else if (contended.Status == 409)
             report.CountConflict(cell);
-        else if (free.IsAccepted)
+        else if (uncontended.IsAccepted)
             report.Fail(Fault.ConflictIsNot409, cell, details);
     }
 

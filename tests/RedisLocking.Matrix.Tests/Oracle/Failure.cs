@@ -3,6 +3,7 @@ using RedisLocking.Matrix.Tests.Cells;
 
 namespace RedisLocking.Matrix.Tests.Oracle;
 
+/// <summary>Identifies the invariant that a failure violates.</summary>
 internal enum Fault
 {
     RunsUnlockedSilently,
@@ -12,7 +13,7 @@ internal enum Fault
     ConflictIsNot409,
     LockStaysHeld,
     StartFails,
-    AnswerChanges,
+    ResponseChanges,
     OpenApiLosesEntry,
     CallCountChanges,
     RegistrationChanges,
@@ -36,7 +37,7 @@ internal sealed record Failure(Fault Fault, ApplicationCell Application, Request
             orderby failure.Details.Length, failure.Details, $"{failure.Request}"
             group failure by (failure.Fault, failure.Application, failure.Request?.Endpoint, failure.Request?.Entrance) into route
             from failure in route
-            group failure by (failure.Fault, Cause: failure.LikelyCause(route.Select(item => item.Request!))) into kind
+            group failure by (failure.Fault, Cause: failure.GuessCause(route.Select(item => item.Request!))) into kind
             orderby kind.Key.Fault, kind.Count() descending, kind.Key.Cause
             select (kind.Key, Hostings: kind.GroupBy(item => item.Application.Hosting).OrderBy(item => item.Key).ToList());
 
@@ -45,28 +46,28 @@ internal sealed record Failure(Fault Fault, ApplicationCell Application, Request
         {
             text.AppendLine($"== {kind.Fault}, {kind.Cause}: {string.Join(", ", hostings.Select(item => $"{item.Count()} {item.Key}"))}");
             foreach (var hosting in hostings)
-                text.AppendLine($"  {hosting.Key}, with {SharedCoordinates(hosting)}").Append(hosting.First().Example());
+                text.AppendLine($"  {hosting.Key}, with {FormatSharedCoordinates(hosting)}").Append(hosting.First().FormatExample());
         }
 
         return text.ToString();
     }
 
     /// <summary>Guesses the cause from the simplest request that fails on the same route.</summary>
-    private string LikelyCause(IEnumerable<RequestCell> failed) => Request switch
+    private string GuessCause(IEnumerable<RequestCell> failed) => Request switch
     {
         null => "the application",
         _ when failed.Any(item => item is { IsPlain: true, Spelling: Spelling.Documented }) => $"even the plain request, {Application.Attachment}",
-        _ when failed.Any(item => item.IsPlain) && Fault is not Fault.AnswerChanges => "another spelling",
+        _ when failed.Any(item => item.IsPlain) && Fault is not Fault.ResponseChanges => "another spelling",
         { SecondCarrier: not Carrier.None } when !failed.Any(item => item.Carrier == Request.Carrier && item.SecondCarrier is Carrier.None) => "two values",
         _ => $"a value in {Request.Carrier}",
     };
 
-    private string Example() => string.Concat(
+    private string FormatExample() => string.Concat(
         from line in $"{(object?)Request ?? Application}\n{Details}".Replace("\r\n", "\\r\\n").Split('\n')
         select $"      {(line.Length > 400 ? $"{line[..400]}…" : line)}\n");
 
     /// <summary>Lists the dimensions in which the failures have at most three values, because these point to the cause.</summary>
-    private static string SharedCoordinates(IEnumerable<Failure> failures) => string.Join("; ",
+    private static string FormatSharedCoordinates(IEnumerable<Failure> failures) => string.Join("; ",
         from coordinate in failures.SelectMany(item => item.Coordinates).Distinct()
         where coordinate is not Hosting
         group coordinate by coordinate.GetType() into dimension

@@ -43,7 +43,7 @@ internal sealed class Report
 
     public void Allow(string reason) => _allowed.AddOrUpdate(reason, 1, (_, count) => count + 1);
 
-    public void Fail(Fault fault, ApplicationCell application, string details) => _failures.Enqueue(new(fault, application, null, details));
+    public void Fail(Fault fault, ApplicationCell application, string details) => _failures.Enqueue(new(fault, application, Request: null, details));
 
     public void Fail(Fault fault, RequestCell cell, string details) => _failures.Enqueue(new(fault, cell.Application, cell, details));
 }
