@@ -5,13 +5,16 @@ namespace RedisLocking.MediatR.Tests;
 /// <summary>A logger factory that records each entry with its category, level, event ID, and exception type.</summary>
 internal sealed class ListedLogs(List<string> lines) : ILoggerFactory
 {
-    public ILogger CreateLogger(string categoryName) => new ListedLog(categoryName, lines);
+    public ILogger CreateLogger(string categoryName) => new ListLogger(categoryName, lines);
 
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
 
-    public void Dispose() => lines.TrimExcess();
+    public void Dispose()
+    {
+        // There's nothing to release.
+    }
 
-    private sealed class ListedLog(string category, List<string> lines) : ILogger
+    private sealed class ListLogger(string category, List<string> lines) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;

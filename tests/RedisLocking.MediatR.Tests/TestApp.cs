@@ -86,7 +86,8 @@ internal sealed class TestApp : IAsyncDisposable
         public Task<TResponse> Handle(TRequest request, CancellationToken cancellationToken) => handle(request, cancellationToken);
     }
 
-    private sealed class StreamHandler<TRequest, TResponse>(Func<TRequest, CancellationToken, IAsyncEnumerable<TResponse>> stream) : IStreamRequestHandler<TRequest, TResponse>
+    private sealed class StreamHandler<TRequest, TResponse>(Func<TRequest, CancellationToken, IAsyncEnumerable<TResponse>> stream)
+        : IStreamRequestHandler<TRequest, TResponse>
         where TRequest : IStreamRequest<TResponse>
     {
         public IAsyncEnumerable<TResponse> Handle(TRequest request, CancellationToken cancellationToken) => stream(request, cancellationToken);

@@ -36,7 +36,9 @@ internal sealed record ContainerSetup(bool UsesHostBuilder, ContainerKind Contai
         var optional = Enum.GetValues<SetupCall>().Where(call => call > SetupCall.AddMediatR && random.Next(2) == 0);
         SetupCall[] calls = [SetupCall.AddRedisLocks, SetupCall.AddMediatR, .. optional];
         random.Shuffle(calls);
-        return new ContainerSetup(random.Next(3) == 0, random.GetItems(Enum.GetValues<ContainerKind>(), 1)[0], calls);
+        var usesHostBuilder = random.Next(3) == 0;
+        var container = random.GetItems(Enum.GetValues<ContainerKind>(), 1)[0];
+        return new ContainerSetup(usesHostBuilder, container, calls);
     }
 
     public static void AddHandlers(IServiceCollection services)

@@ -8,7 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Containers;
 
-/// <summary>MediatR and its handlers are registered in a container other than the host's.</summary>
+/// <summary>Tests applications in which MediatR and its handlers are registered in a container other than the host's.</summary>
 [Tier.Unit]
 public sealed class SeparateContainerTests : IDisposable
 {

@@ -22,35 +22,35 @@ public sealed class AddLockingTests : IAsyncDisposable
     [Fact]
     public async Task Startup_fails_with_the_request_name_when_a_placeholder_is_invalid()
     {
-        _app.Handle<PayWrongly, string>(_ => "paid");
+        _app.Handle<InvalidPay, string>(_ => "paid");
 
         var exception = await Should.ThrowAsync<InvalidOperationException>(StartAsync);
 
-        exception.Message.ShouldBe($"The lock of request {typeof(PayWrongly).FullName}: {{OrderId}} refers to 'OrderId'; PayWrongly has the properties Id.");
+        exception.Message.ShouldBe($"The lock of request {typeof(InvalidPay).FullName}: {{OrderId}} refers to 'OrderId'; InvalidPay has the properties Id.");
     }
 
     [Fact]
     public async Task Startup_reports_all_invalid_requests_in_one_exception()
     {
-        _app.Handle<PayWrongly, string>(_ => "paid").Stream<ReportWrongly, int>((_, _) => AsyncEnumerable.Empty<int>());
-        _app.Services.AddTransient<IRequestHandler<CloseWrongly>, CloseWronglyHandler>();
+        _app.Handle<InvalidPay, string>(_ => "paid").Stream<InvalidReport, int>((_, _) => AsyncEnumerable.Empty<int>());
+        _app.Services.AddTransient<IRequestHandler<InvalidClose>, InvalidCloseHandler>();
 
         var exception = await Should.ThrowAsync<InvalidOperationException>(StartAsync);
 
-        exception.Message.ShouldContain(nameof(PayWrongly));
-        exception.Message.ShouldContain(nameof(ReportWrongly));
-        exception.Message.ShouldContain(nameof(CloseWrongly));
+        exception.Message.ShouldContain(nameof(InvalidPay));
+        exception.Message.ShouldContain(nameof(InvalidReport));
+        exception.Message.ShouldContain(nameof(InvalidClose));
         exception.InnerException.ShouldBeOfType<AggregateException>().InnerExceptions.Count.ShouldBe(3);
     }
 
     [Fact]
     public async Task Startup_fails_only_when_the_referenced_lock_policy_is_not_defined()
     {
-        _app.Handle<PayPatiently, string>(_ => "paid");
+        _app.Handle<PayWithWait, string>(_ => "paid");
         (await Should.ThrowAsync<InvalidOperationException>(StartAsync)).Message.ShouldContain("There is no lock policy 'patient'. Register it with ");
 
         await using var other = new TestApp();
-        other.Handle<PayPatiently, string>(_ => "paid").Services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy()));
+        other.Handle<PayWithWait, string>(_ => "paid").Services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy()));
         await other.StartAsync();
     }
 
@@ -75,16 +75,17 @@ public sealed class AddLockingTests : IAsyncDisposable
     [Fact]
     public async Task Invalid_lock_settings_throw_on_every_send_without_a_host()
     {
-        _app.Handle<PayWrongly, string>(_ => "paid");
+        _app.Handle<InvalidPay, string>(_ => "paid");
 
-        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new PayWrongly(1)))).Message.ShouldContain("refers to 'OrderId'");
-        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new PayWrongly(1)))).Message.ShouldContain("refers to 'OrderId'");
+        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new InvalidPay(1)))).Message.ShouldContain("refers to 'OrderId'");
+        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new InvalidPay(1)))).Message.ShouldContain("refers to 'OrderId'");
     }
 
     [Fact]
     public async Task Calling_AddLocking_twice_acquires_each_lock_once()
     {
-        _app.Services.AddMediatR(configuration => configuration.RegisterServicesFromAssemblyContaining<Pay>().AddLocking().AddLocking().TypeEvaluator = _ => false);
+        _app.Services.AddMediatR(configuration =>
+            configuration.RegisterServicesFromAssemblyContaining<Pay>().AddLocking().AddLocking().TypeEvaluator = _ => false);
         _app.Handle<Pay, string>(_ => "paid");
 
         (await _app.Sender.Send(new Pay(1))).ShouldBe("paid");
@@ -97,7 +98,8 @@ public sealed class AddLockingTests : IAsyncDisposable
     {
         var services = new ServiceCollection();
         await using var locks = new InMemoryLockProvider();
-        services.AddSingleton<ILockProvider>(locks).AddMediatR(configuration => configuration.RegisterServicesFromAssemblyContaining<Pay>().AddLocking().TypeEvaluator = _ => false);
+        services.AddSingleton<ILockProvider>(locks).AddMediatR(configuration =>
+            configuration.RegisterServicesFromAssemblyContaining<Pay>().AddLocking().TypeEvaluator = _ => false);
         services.AddTransient<IRequestHandler<Close>, CloseHandler>();
         await using var provider = services.BuildServiceProvider();
 
@@ -107,7 +109,7 @@ public sealed class AddLockingTests : IAsyncDisposable
     }
 
     [Fact]
-    public void AddLocking_Null_Throws() =>
+    public void AddLocking_throws_for_a_null_configuration() =>
         Should.Throw<ArgumentNullException>(() => ((MediatRServiceConfiguration)null!).AddLocking()).ParamName.ShouldBe("configuration");
 
     private Task StartAsync() => _app.StartAsync();
@@ -116,22 +118,22 @@ public sealed class AddLockingTests : IAsyncDisposable
     private sealed record Pay(int Id) : IRequest<string>;
 
     [Locked("order:{OrderId}")]
-    private sealed record PayWrongly(int Id) : IRequest<string>;
+    private sealed record InvalidPay(int Id) : IRequest<string>;
 
     [Locked("order:{Id}", Policy = "patient")]
-    private sealed record PayPatiently(int Id) : IRequest<string>;
+    private sealed record PayWithWait(int Id) : IRequest<string>;
 
     [Locked("report:{Id}")]
     private sealed record Report(int Id) : IStreamRequest<int>;
 
     [Locked("report:{Id")]
-    private sealed record ReportWrongly(int Id) : IStreamRequest<int>;
+    private sealed record InvalidReport(int Id) : IStreamRequest<int>;
 
     [Locked("order:{Id}")]
     private sealed record Close(int Id) : IRequest;
 
     [Locked]
-    private sealed record CloseWrongly(int Id) : IRequest;
+    private sealed record InvalidClose(int Id) : IRequest;
 
     private sealed record Plain : IRequest;
 
@@ -143,9 +145,9 @@ public sealed class AddLockingTests : IAsyncDisposable
         public Task Handle(Close request, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
-    private sealed class CloseWronglyHandler : IRequestHandler<CloseWrongly>
+    private sealed class InvalidCloseHandler : IRequestHandler<InvalidClose>
     {
-        public Task Handle(CloseWrongly request, CancellationToken cancellationToken) => Task.CompletedTask;
+        public Task Handle(InvalidClose request, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     private sealed class PaidHandler : INotificationHandler<Paid>

@@ -10,7 +10,12 @@ public sealed class AddMediatRLockingTests
 {
     public static TheoryData<string> Orders =>
     [
-        "provider locking mediatr", "provider mediatr locking", "locking provider mediatr", "locking mediatr provider", "mediatr provider locking", "mediatr locking provider",
+        "provider locking mediatr",
+        "provider mediatr locking",
+        "locking provider mediatr",
+        "locking mediatr provider",
+        "mediatr provider locking",
+        "mediatr locking provider",
         "locking provider mediatr locking",
     ];
 
@@ -41,8 +46,9 @@ public sealed class AddMediatRLockingTests
     [Fact]
     public async Task Application_exception_handler_receives_the_lock_conflict()
     {
-        var services = new ServiceCollection().AddInMemoryLocking().AddMediatRLocking().AddSingleton(new List<string>()).AddTransient<IRequestHandler<Pay>, Steps>();
-        services.AddTransient<IRequestExceptionHandler<Pay, Unit, LockConflictException>, Steps>().AddMediatR(configuration =>
+        var services = new ServiceCollection().AddInMemoryLocking().AddMediatRLocking()
+            .AddSingleton(new List<string>()).AddTransient<IRequestHandler<Pay>, RecordingSteps>();
+        services.AddTransient<IRequestExceptionHandler<Pay, Unit, LockConflictException>, RecordingSteps>().AddMediatR(configuration =>
         {
             configuration.TypeEvaluator = _ => false;
             configuration.RegisterServicesFromAssemblyContaining<Pay>();
@@ -57,12 +63,16 @@ public sealed class AddMediatRLockingTests
 
     private static async Task<List<string>> SendAsync(string order, bool usesAddLocking)
     {
-        var services = order.Split(' ').Aggregate(new ServiceCollection().AddScoped(_ => new List<string>()), (services, call) => call switch
+        var services = new ServiceCollection().AddScoped(_ => new List<string>());
+        foreach (var call in order.Split(' '))
         {
-            "provider" => services.AddInMemoryLocking(),
-            "locking" => services.AddMediatRLocking(),
-            _ => services.AddTransient<IRequestHandler<Pay>, Steps>().AddMediatR(Configure),
-        });
+            if (call is "provider")
+                services.AddInMemoryLocking();
+            else if (call is "locking")
+                services.AddMediatRLocking();
+            else
+                services.AddTransient<IRequestHandler<Pay>, RecordingSteps>().AddMediatR(Configure);
+        }
         await using var provider = services.BuildServiceProvider(new ServiceProviderOptions { ValidateScopes = true, ValidateOnBuild = true });
         await using var scope = provider.CreateAsyncScope();
         await scope.ServiceProvider.GetRequiredService<ISender>().Send(new Pay(1));
@@ -71,7 +81,10 @@ public sealed class AddMediatRLockingTests
         void Configure(MediatRServiceConfiguration configuration)
         {
             configuration.TypeEvaluator = _ => false;
-            configuration.RegisterServicesFromAssemblyContaining<Pay>().AddRequestPreProcessor<Steps>().AddBehavior<Steps>().AddRequestPostProcessor<Steps>();
+            configuration.RegisterServicesFromAssemblyContaining<Pay>()
+                .AddRequestPreProcessor<RecordingSteps>()
+                .AddBehavior<RecordingSteps>()
+                .AddRequestPostProcessor<RecordingSteps>();
             if (usesAddLocking)
                 configuration.AddLocking();
         }
@@ -80,8 +93,9 @@ public sealed class AddMediatRLockingTests
     [Locked("order:{Id}")]
     private sealed record Pay(int Id) : IRequest;
 
-    private sealed class Steps(List<string> seen, ILockLeaseAccessor held)
-        : IRequestPreProcessor<Pay>, IPipelineBehavior<Pay, Unit>, IRequestHandler<Pay>, IRequestPostProcessor<Pay, Unit>, IRequestExceptionHandler<Pay, Unit, LockConflictException>
+    private sealed class RecordingSteps(List<string> seen, ILockLeaseAccessor held)
+        : IRequestPreProcessor<Pay>, IPipelineBehavior<Pay, Unit>, IRequestHandler<Pay>, IRequestPostProcessor<Pay, Unit>,
+            IRequestExceptionHandler<Pay, Unit, LockConflictException>
     {
         public Task Process(Pay request, CancellationToken cancellationToken) => RecordAsync("before");
 

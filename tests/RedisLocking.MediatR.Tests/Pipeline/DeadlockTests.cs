@@ -10,21 +10,21 @@ public sealed class DeadlockTests
     public async Task Nested_request_that_causes_a_deadlock_throws_with_the_cycle()
     {
         await using var app = new TestApp();
-        var other = default(HoldingFlow<ILockLease>)!;
-        var older = default(Task<ILockLease>)!;
+        var otherFlow = default(HoldingFlow<ILockLease>)!;
+        var olderWait = default(Task<ILockLease>)!;
         app.Handle<Credit, string>(_ => "credited").Handle<Debit, string>((_, ct) =>
         {
-            older = other.Start(() => app.Locks.Mutex("account:1").AcquireAsync(Timeout.InfiniteTimeSpan, CancellationToken.None));
+            olderWait = otherFlow.Start(() => app.Locks.Mutex("account:1").AcquireAsync(Timeout.InfiniteTimeSpan, CancellationToken.None));
             var credit = app.Sender.Send(new Credit(), ct);
             app.Time.Advance(TimeSpan.FromSeconds(59));
             return credit;
         });
-        other = await HoldingFlow.StartAsync(() => app.Locks.Mutex("account:2").AcquireAsync(TimeSpan.Zero));
+        otherFlow = await HoldingFlow.StartAsync(() => app.Locks.Mutex("account:2").AcquireAsync(TimeSpan.Zero));
 
         var victim = await Should.ThrowAsync<LockDeadlockException>(app.Sender.Send(new Debit()).WithTestTimeout());
 
         victim.Cycle.Select(wait => wait.Name.Value).ShouldBe(["account:2", "account:1"]);
-        await using var granted = await older.WithTestTimeout();
+        await using var lease = await olderWait.WithTestTimeout();
     }
 
     [Locked("account:1")]

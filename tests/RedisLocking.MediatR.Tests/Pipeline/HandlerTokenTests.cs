@@ -14,7 +14,7 @@ public sealed class HandlerTokenTests
     [InlineData(typeof(TokenReplacingBehavior<,>))]
     public async Task Handler_is_canceled_on_lease_loss_even_if_a_behavior_replaces_the_cancellation_token(Type behavior)
     {
-        await using var app = Create(behavior);
+        await using var app = CreateApp(behavior);
         app.Handle<Pay, string>(async (_, ct) =>
         {
             app.Time.Advance(MaxHold);
@@ -30,7 +30,7 @@ public sealed class HandlerTokenTests
     [InlineData(typeof(TokenReplacingBehavior<,>))]
     public async Task Sender_can_cancel_the_handler_even_if_a_behavior_replaces_the_cancellation_token(Type behavior)
     {
-        await using var app = Create(behavior);
+        await using var app = CreateApp(behavior);
         using var sender = new CancellationTokenSource();
         app.Handle<Pay, string>(async (_, ct) =>
         {
@@ -45,19 +45,20 @@ public sealed class HandlerTokenTests
     [Fact]
     public async Task Unlocked_nested_request_is_not_canceled_by_the_loss_of_the_outer_lease()
     {
-        await using var app = Create(typeof(TokenDroppingBehavior<,>));
+        await using var app = CreateApp(typeof(TokenDroppingBehavior<,>));
         app.Handle<Undo, bool>((_, ct) => Task.FromResult(ct.IsCancellationRequested));
         app.Handle<Pay, string>(async (_, ct) =>
         {
             app.Time.Advance(MaxHold);
             await Should.ThrowAsync<OperationCanceledException>(Task.Delay(Timeout.InfiniteTimeSpan, ct));
-            return await app.Sender.Send(new Undo(), CancellationToken.None) ? "cancelled" : "undone";
+            var wasCanceled = await app.Sender.Send(new Undo(), CancellationToken.None);
+            return wasCanceled ? "canceled" : "undone";
         });
 
         (await app.Sender.Send(new Pay(1)).WaitAsync(TimeSpan.FromSeconds(30))).ShouldBe("undone");
     }
 
-    private static TestApp Create(Type behavior)
+    private static TestApp CreateApp(Type behavior)
     {
         var app = new TestApp(configuration => configuration.AddOpenBehavior(behavior));
         app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { MaxHold = MaxHold });

@@ -93,10 +93,10 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     public async Task Named_policy_specifies_how_long_a_request_waits()
     {
         _app.Services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy { Wait = TimeSpan.FromSeconds(10) }));
-        _app.Handle<PayPatiently, string>(_ => "paid");
+        _app.Handle<PayWithWait, string>(_ => "paid");
         await using var held = await _app.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
 
-        var sent = _app.Sender.Send(new PayPatiently(42));
+        var sent = _app.Sender.Send(new PayWithWait(42));
         _app.Time.Advance(TimeSpan.FromSeconds(9));
         sent.IsCompleted.ShouldBeFalse();
         await held.ReleaseAsync();
@@ -108,10 +108,10 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     public async Task Canceled_request_does_not_acquire_the_lock_later()
     {
         _app.Services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy { Wait = Timeout.InfiniteTimeSpan }));
-        _app.Handle<PayPatiently, string>(_ => "paid");
+        _app.Handle<PayWithWait, string>(_ => "paid");
         var held = await _app.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         using var cancellation = new CancellationTokenSource();
-        var sent = _app.Sender.Send(new PayPatiently(42), cancellation.Token);
+        var sent = _app.Sender.Send(new PayWithWait(42), cancellation.Token);
 
         await cancellation.CancelAsync();
 
@@ -173,7 +173,7 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
     private sealed record Pay(int Id) : IRequest<ILockLease?>;
 
     [Locked("order:{Id}", Policy = "patient")]
-    private sealed record PayPatiently(int Id) : IRequest<string>;
+    private sealed record PayWithWait(int Id) : IRequest<string>;
 
     [Locked("order:{Id}")]
     private sealed record Close(int Id) : IRequest;

@@ -19,7 +19,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
             policies.Default = new LockPolicy { MaxHold = MaxHold };
             policies.Add("strict", new LockPolicy { MaxHold = MaxHold, WhenLost = WhenLost.Abort });
         });
-        _app.Stream<Report, int>((report, ct) => LinesAsync(report.Lines, ct));
+        _app.Stream<Report, int>((report, ct) => StreamLinesAsync(report.Lines, ct));
     }
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
@@ -132,7 +132,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
         (await _app.Sender.CreateStream(new PlainReport()).ToListAsync()).ShouldBe([1, 2, 3]);
     }
 
-    private async IAsyncEnumerable<int> LinesAsync(int count, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<int> StreamLinesAsync(int count, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         try
         {

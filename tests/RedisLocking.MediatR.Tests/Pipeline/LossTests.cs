@@ -39,9 +39,9 @@ public sealed class LossTests : IAsyncDisposable
     public async Task Losing_an_upgraded_lease_throws_LockLostException()
     {
         _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { MaxHold = MaxHold, Mode = LockMode.Read });
-        _app.Handle<Pay, string>(async (_, stop) =>
+        _app.Handle<Pay, string>(async (_, ct) =>
         {
-            await using var writer = await _app.Accessor.Lease!.UpgradeAsync(TimeSpan.Zero, stop);
+            await using var writer = await _app.Accessor.Lease!.UpgradeAsync(TimeSpan.Zero, ct);
             _app.Time.Advance(MaxHold);
             writer.Lost.IsCancellationRequested.ShouldBeTrue();
             throw new OperationCanceledException(writer.Lost);
@@ -56,7 +56,7 @@ public sealed class LossTests : IAsyncDisposable
     public async Task Upgraded_lease_is_released_when_the_request_completes(WhenLost whenLost)
     {
         _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { Mode = LockMode.Read, WhenLost = whenLost });
-        _app.Handle<Pay, string>(async (_, stop) => (await _app.Accessor.Lease!.UpgradeAsync(TimeSpan.Zero, stop)).Name.Value);
+        _app.Handle<Pay, string>(async (_, ct) => (await _app.Accessor.Lease!.UpgradeAsync(TimeSpan.Zero, ct)).Name.Value);
 
         (await _app.Sender.Send(new Pay(1))).ShouldBe("order:1");
 

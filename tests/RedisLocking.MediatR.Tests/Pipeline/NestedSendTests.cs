@@ -16,12 +16,12 @@ public sealed class NestedSendTests : IAsyncDisposable
             if (pay.Releases)
                 await _app.Accessor.Lease!.ReleaseAsync();
             await _app.ShouldBeHeldAsync("order:1");
-            return Describe();
+            return DescribeLeases();
         })
         .Handle<PayFromStock, string>(async (_, _) =>
         {
             await _app.ShouldBeHeldAsync("stock:7");
-            return Describe();
+            return DescribeLeases();
         });
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
@@ -107,7 +107,8 @@ public sealed class NestedSendTests : IAsyncDisposable
     {
         _app.Handle<Remind, string>(_ => "sent");
 
-        (await Should.ThrowAsync<LockHeldByFlowException>(_app.Sender.Send(new Ship(1, new Remind(1))))).Message.ShouldContain("it needs a MinHold of 00:00:02");
+        (await Should.ThrowAsync<LockHeldByFlowException>(_app.Sender.Send(new Ship(1, new Remind(1)))))
+            .Message.ShouldContain("it needs a MinHold of 00:00:02");
     }
 
     [Fact]
@@ -120,7 +121,7 @@ public sealed class NestedSendTests : IAsyncDisposable
         await _app.ShouldBeFreeAsync("order:1");
     }
 
-    private string Describe() =>
+    private string DescribeLeases() =>
         _app.Accessor.Lease!.Name + (_app.Accessor.Lease.Name == "stock:7" ? $", with {_app.Accessor.Find("order:1")?.Name}" : "");
 
     [Locked("order:{Id}")]

@@ -14,8 +14,8 @@ public sealed class PostProcessorTests
     [Fact]
     public async Task Post_processor_added_after_AddLocking_runs_under_the_lock()
     {
-        await using var app = Create(configuration => configuration.AddOpenBehavior(typeof(RequestPostProcessorBehavior<,>)));
-        app.Services.AddTransient<IRequestPostProcessor<Pay, Receipt>, Commit>();
+        await using var app = CreateApp(configuration => configuration.AddOpenBehavior(typeof(RequestPostProcessorBehavior<,>)));
+        app.Services.AddTransient<IRequestPostProcessor<Pay, Receipt>, CommitProcessor>();
         await app.StartAsync();
 
         (await app.Sender.Send(new Pay(1))).LockAtCommit.ShouldBe("order:1");
@@ -27,7 +27,7 @@ public sealed class PostProcessorTests
     [Fact]
     public async Task Post_processor_outside_the_lock_causes_a_startup_warning()
     {
-        await using var app = Create(configuration => configuration.AddRequestPostProcessor<Commit>());
+        await using var app = CreateApp(configuration => configuration.AddRequestPostProcessor<CommitProcessor>());
         await app.StartAsync();
 
         (await app.Sender.Send(new Pay(1))).LockAtCommit.ShouldBeNull();
@@ -38,14 +38,14 @@ public sealed class PostProcessorTests
     [Fact]
     public async Task Post_processor_of_an_unlocked_request_causes_no_warning()
     {
-        await using var app = Create(configuration => configuration.AddRequestPostProcessor<Count>());
+        await using var app = CreateApp(configuration => configuration.AddRequestPostProcessor<InspectProcessor>());
 
         await app.StartAsync();
 
         _log.ShouldBeEmpty();
     }
 
-    private TestApp Create(Action<MediatRServiceConfiguration> configure)
+    private TestApp CreateApp(Action<MediatRServiceConfiguration> configure)
     {
         var app = new TestApp(configure);
         app.Services.AddSingleton<ILoggerFactory>(new ListedLogs(_log));
@@ -62,7 +62,7 @@ public sealed class PostProcessorTests
         public string? LockAtCommit { get; set; }
     }
 
-    private sealed class Commit(ILockLeaseAccessor held) : IRequestPostProcessor<Pay, Receipt>
+    private sealed class CommitProcessor(ILockLeaseAccessor held) : IRequestPostProcessor<Pay, Receipt>
     {
         public Task Process(Pay request, Receipt response, CancellationToken cancellationToken)
         {
@@ -71,7 +71,7 @@ public sealed class PostProcessorTests
         }
     }
 
-    private sealed class Count : IRequestPostProcessor<Inspect, Receipt>
+    private sealed class InspectProcessor : IRequestPostProcessor<Inspect, Receipt>
     {
         public Task Process(Inspect request, Receipt response, CancellationToken cancellationToken) => Task.CompletedTask;
     }

@@ -11,26 +11,26 @@ public sealed class AggregateTests : IAsyncDisposable
     private readonly TestApp _app = new();
     private readonly Dictionary<int, List<string>> _orders = new() { [1] = [], [2] = [] };
     private readonly List<string> _invoices = [];
-    private int _inside;
+    private int _runningHandlers;
 
     public AggregateTests()
     {
         _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { Wait = Timeout.InfiniteTimeSpan });
         _app.Handle<AddLine, Unit>(async (add, _) =>
             {
-                Interlocked.Increment(ref _inside).ShouldBe(1);
+                Interlocked.Increment(ref _runningHandlers).ShouldBe(1);
                 var lines = _orders[add.OrderId].ToList();
                 await Task.Yield();
                 _orders[add.OrderId] = [.. lines, add.Article];
-                Interlocked.Decrement(ref _inside);
+                Interlocked.Decrement(ref _runningHandlers);
                 return Unit.Value;
             })
             .Handle<Ship, Unit>(async (ship, ct) =>
             {
-                Interlocked.Increment(ref _inside).ShouldBe(1);
+                Interlocked.Increment(ref _runningHandlers).ShouldBe(1);
                 await _app.Sender.Send(new Invoice(ship.OrderId), ct);
                 _orders[ship.OrderId].Clear();
-                Interlocked.Decrement(ref _inside);
+                Interlocked.Decrement(ref _runningHandlers);
                 return Unit.Value;
             })
             .Handle<Invoice, Unit>(invoice =>

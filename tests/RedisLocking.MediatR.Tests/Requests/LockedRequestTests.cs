@@ -9,12 +9,12 @@ public sealed class LockedRequestTests
     private readonly LockPolicies _policies = new LockPolicies().Add("patient", new LockPolicy { Wait = TimeSpan.FromSeconds(5) });
 
     [Fact]
-    public void Find_RequestWithoutLock_ReturnsNull() => Find<Plain>().ShouldBeNull();
+    public void Find_returns_null_for_a_request_without_a_lock() => Find<Plain>().ShouldBeNull();
 
     [Fact]
-    public void Find_Attribute_HasItsPolicyAndTemplates()
+    public void Locked_request_has_the_policy_and_templates_of_its_attribute()
     {
-        var request = Find<Patient>().ShouldNotBeNull();
+        var request = Find<WaitingRequest>().ShouldNotBeNull();
 
         request.Policy.ShouldBe(new LockPolicy { Wait = TimeSpan.FromSeconds(5), Ttl = TimeSpan.FromSeconds(1) });
         request.Templates.Select(template => template.Text).ShouldBe(["patient:{Id}"]);
@@ -22,10 +22,10 @@ public sealed class LockedRequestTests
     }
 
     [Fact]
-    public void Find_DerivedRequest_InheritsLock() => Find<PatientChild>().ShouldNotBeNull();
+    public void Derived_request_inherits_the_lock_of_its_base_type() => Find<DerivedRequest>().ShouldNotBeNull();
 
     [Fact]
-    public void Find_LockedRequest_TakesItsPolicyFromAnAttributeWithoutTemplates()
+    public void ILockedRequest_gets_its_policy_from_an_attribute_without_templates()
     {
         Find<NamedLockRequest>().ShouldNotBeNull().Policy.ShouldBe(new LockPolicy());
         Find<NamedLockRequestWithPolicy>().ShouldNotBeNull().Policy.Wait.ShouldBe(TimeSpan.FromSeconds(5));
@@ -50,7 +50,7 @@ public sealed class LockedRequestTests
     [InlineData(typeof(NoTemplate), "[Locked] has no template, as in [Locked(\"order:{Id}\")]")]
     [InlineData(typeof(WithMethods), "Methods of [Locked] are HTTP methods, which only an endpoint has; remove them")]
     [InlineData(typeof(TemplateAndLockName), "it has two names, in the templates of [Locked] and in its LockName")]
-    public void Find_InvalidSettings_ReportsRequestAndReason(Type request, string message)
+    public void Invalid_lock_settings_throw_with_the_request_type_and_the_reason(Type request, string message)
     {
         var exception = Should.Throw<InvalidOperationException>(() => LockedMessage.Find(request, _policies));
 
@@ -63,9 +63,9 @@ public sealed class LockedRequestTests
     private sealed record Plain(int Id) : IRequest;
 
     [Locked("patient:{Id}", Policy = "patient", TtlMilliseconds = 1000, ShareHeld = true)]
-    private record Patient(int Id) : IRequest;
+    private record WaitingRequest(int Id) : IRequest;
 
-    private sealed record PatientChild(int Id) : Patient(Id);
+    private sealed record DerivedRequest(int Id) : WaitingRequest(Id);
 
     private sealed record NamedLockRequest(LockName LockName) : IRequest, ILockedRequest;
 

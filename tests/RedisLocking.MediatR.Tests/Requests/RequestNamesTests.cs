@@ -11,22 +11,25 @@ public sealed class RequestNamesTests
     private static readonly DateTimeOffset Day = new(2030, 1, 2, 3, 4, 5, 678, TimeSpan.FromHours(1));
 
     [Fact]
-    public void GetNames_NestedProperties_ReadsEachPath() =>
-        Names(new Register(" Ann ", new User("a@b.c", new Address("Bern")))).ShouldBe(["register:ann/a@b.c/Bern"]);
+    public void Lock_name_includes_the_values_of_nested_properties() =>
+        GetNames(new Register(" Ann ", new User("a@b.c", new Address("Bern")))).ShouldBe(["register:ann/a@b.c/Bern"]);
 
     [Fact]
-    public void GetNames_MultipleTemplates_ReturnsNamesInOrder() =>
-        Names(new Transfer(2, 1)).ShouldBe(["account:2", "account:1"]);
+    public void Lock_names_are_returned_in_template_order() =>
+        GetNames(new Transfer(2, 1)).ShouldBe(["account:2", "account:1"]);
 
     [Fact]
-    public void GetNames_ValuesOfAnyType_AreCultureInvariant()
+    public void Lock_names_do_not_depend_on_the_current_culture()
     {
         var before = CultureInfo.CurrentCulture;
         try
         {
             CultureInfo.CurrentCulture = new CultureInfo("") { NumberFormat = { NumberDecimalSeparator = ",", NegativeSign = "~" } };
 
-            Names(new Everything(-1.50m, Id, DayOfWeek.Monday, true, 'x', Day, DateOnly.FromDateTime(Day.DateTime), new Uri("https://a.b/c"), 7, new Code("z")))
+            var request = new Everything(
+                -1.50m, Id, DayOfWeek.Monday, Paid: true, 'x', Day, DateOnly.FromDateTime(Day.DateTime), new Uri("https://a.b/c"), 7, new Code("z"));
+
+            GetNames(request)
                 .ShouldBe(
                 [
                     $"-1.5#{Id}#Monday#true#x#2030-01-02T02%3A04%3A05.6780000Z#2030-01-02#https%3A%2F%2Fa.b%2Fc#7#code z",
@@ -40,13 +43,13 @@ public sealed class RequestNamesTests
     }
 
     [Fact]
-    public void GetNames_StructInheritedAndHiddenProperties_AreRead()
+    public void Placeholders_read_struct_inherited_and_hiding_properties()
     {
-        Names(new Point(1, 2)).ShouldBe(["point:1/2"]);
-        Names(new Child { Id = 5, Kind = "new" }).ShouldBe(["5:new"]);
+        GetNames(new Point(1, 2)).ShouldBe(["point:1/2"]);
+        GetNames(new Child { Id = 5, Kind = "new" }).ShouldBe(["5:new"]);
     }
 
-    public static TheoryData<Register, string> WithoutAValue => new()
+    public static TheoryData<Register, string> RequestsWithMissingValue => new()
     {
         { new Register(null, new User("a@b.c", new Address("Bern"))), "{UserName|trim|lower}" },
         { new Register("ann", null), "{User.Email}" },
@@ -55,31 +58,31 @@ public sealed class RequestNamesTests
     };
 
     [Theory]
-    [MemberData(nameof(WithoutAValue), DisableDiscoveryEnumeration = true)]
-    public void GetNames_MissingValueOnPath_ReportsPlaceholder(Register request, string placeholder) =>
-        Should.Throw<LockTemplateValueException>(() => Names(request)).Message.ShouldBe($"The value of {placeholder} is missing or empty.");
+    [MemberData(nameof(RequestsWithMissingValue), DisableDiscoveryEnumeration = true)]
+    public void Missing_value_on_a_property_path_throws_with_the_placeholder(Register request, string placeholder) =>
+        Should.Throw<LockTemplateValueException>(() => GetNames(request)).Message.ShouldBe($"The value of {placeholder} is missing or empty.");
 
     [Fact]
-    public void GetNames_NullableWithoutValue_Throws()
+    public void Nullable_property_without_a_value_throws()
     {
-        Names(new WithoutId(7)).ShouldBe(["7"]);
-        Should.Throw<LockTemplateValueException>(() => Names(new WithoutId(null)));
+        GetNames(new OptionalId(7)).ShouldBe(["7"]);
+        Should.Throw<LockTemplateValueException>(() => GetNames(new OptionalId(null)));
     }
 
     [Fact]
-    public void GetNames_PropertyOnPath_IsReadOnce()
+    public void Property_on_a_placeholder_path_is_read_once()
     {
-        var request = new Counted();
+        var request = new ReadCountingRequest();
 
-        Names(request).ShouldBe(["value:x"]);
+        GetNames(request).ShouldBe(["value:x"]);
 
         request.Reads.ShouldBe(1);
     }
 
     [Fact]
-    public void GetNames_ILockedRequest_ReturnsItsLockName() => Names(new NamedLockRequest("any:thing")).ShouldBe(["any:thing"]);
+    public void ILockedRequest_is_locked_by_its_LockName() => GetNames(new NamedLockRequest("any:thing")).ShouldBe(["any:thing"]);
 
-    private static string[] Names<TRequest>(TRequest request)
+    private static string[] GetNames<TRequest>(TRequest request)
         where TRequest : notnull =>
         [.. LockedMessage.Find(typeof(TRequest), new LockPolicies())!.GetNames(request).All.Select(name => name.Value)];
 
@@ -95,7 +98,8 @@ public sealed class RequestNamesTests
 
     [Locked("{Amount}#{Id}#{Weekday}#{Paid}#{Grade}#{Date}#{Day}#{Uri}#{Count}#{Code}")]
     public sealed record Everything(
-        decimal Amount, Guid Id, DayOfWeek Weekday, bool Paid, char Grade, DateTimeOffset Date, DateOnly Day, Uri Uri, int? Count, Code Code) : IRequest<string>;
+        decimal Amount, Guid Id, DayOfWeek Weekday, bool Paid, char Grade, DateTimeOffset Date, DateOnly Day, Uri Uri, int? Count, Code Code)
+            : IRequest<string>;
 
     public readonly record struct Code(string Value)
     {
@@ -119,10 +123,10 @@ public sealed class RequestNamesTests
     }
 
     [Locked("{Id}")]
-    public sealed record WithoutId(int? Id) : IRequest<string>;
+    public sealed record OptionalId(int? Id) : IRequest<string>;
 
     [Locked("value:{Value.Value}")]
-    public sealed class Counted : IRequest<string>
+    public sealed class ReadCountingRequest : IRequest<string>
     {
         public int Reads { get; private set; }
 

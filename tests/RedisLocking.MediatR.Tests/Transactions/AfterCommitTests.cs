@@ -50,7 +50,8 @@ public sealed class AfterCommitTests : IAsyncDisposable
         _app.Services.AddSingleton<ILoggerFactory>(new ListedLogs(logs));
         _app.Database().FailOnce("mail", new IOException());
 
-        await _app.Sender.Send(new Fence("a", () => Task.WhenAll(AfterCommit.RunAsync(_app.Step("mail")), AfterCommit.RunAsync(_app.Step("event")))));
+        await _app.Sender.Send(
+            new Fence("a", () => Task.WhenAll(AfterCommit.RunAsync(_app.Step("mail")), AfterCommit.RunAsync(_app.Step("event")))));
 
         _app.Database().Steps.ShouldBe("begin, guard a, commit, mail, event");
         logs.ShouldContain(line => line.StartsWith("RedisLocking.AfterCommit Error 108") && line.EndsWith("(IOException)"));

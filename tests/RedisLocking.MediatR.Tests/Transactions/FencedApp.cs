@@ -14,7 +14,17 @@ internal static class FencedApp
         var app = new TestApp(configure);
         app.Services.AddSingleton(provider => new RecordedDatabase(provider.GetRequiredService<IAnswerStore>()));
         app.Services.Configure<LockPolicies>(policies => policies.Add("short", new LockPolicy { MaxHold = MaxHold, WhenLost = WhenLost.Abort }));
-        return app.Run<Fence>().Run<ShortFence>().Run<SharingFence>().Run<Audit>().Run<Plain>().Run<ShortPlain>().Run<Pair>().Run<Read>().Run<Write>().Run<Permit>();
+        return app
+            .AddHandler<Fence>()
+            .AddHandler<ShortFence>()
+            .AddHandler<SharingFence>()
+            .AddHandler<Audit>()
+            .AddHandler<Plain>()
+            .AddHandler<ShortPlain>()
+            .AddHandler<Pair>()
+            .AddHandler<Read>()
+            .AddHandler<Write>()
+            .AddHandler<Permit>();
     }
 
     public static RecordedDatabase Database(this TestApp app) => app.Get<RecordedDatabase>();
@@ -22,7 +32,7 @@ internal static class FencedApp
     /// <summary>Returns a handler that records the specified step.</summary>
     public static Func<Task> Step(this TestApp app, string step) => () => app.Database().StepAsync(step);
 
-    private static TestApp Run<TRequest>(this TestApp app)
+    private static TestApp AddHandler<TRequest>(this TestApp app)
         where TRequest : Work =>
         app.Handle<TRequest, string>(async (request, _) =>
         {
@@ -31,6 +41,7 @@ internal static class FencedApp
         });
 }
 
+/// <summary>A request whose handler runs the delegate that the request carries.</summary>
 internal abstract record Work(Func<Task> Handler) : IRequest<string>;
 
 [Locked("{Name}"), Fenced]

@@ -16,9 +16,9 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_transaction_is_guarded_first_and_committed_under_the_lock(bool isSupplied)
+    public async Task The_transaction_is_guarded_first_and_committed_under_the_lock(bool usesAddMediatRLocking)
     {
-        if (isSupplied)
+        if (usesAddMediatRLocking)
             _app.Services.AddMediatRLocking().Remove(_app.Services.Single(service => service.ImplementationType == typeof(LockingBehavior<,>)));
         await _app.StartAsync();
         _app.Database().Before["commit"] = () => _app.ShouldBeHeldAsync("a");
@@ -47,7 +47,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [Fact]
     public async Task Lease_lost_before_the_commit_causes_a_rollback()
     {
-        await Should.ThrowAsync<LockLostException>(_app.Sender.Send(new ShortFence("a", LoseAsync)));
+        await Should.ThrowAsync<LockLostException>(_app.Sender.Send(new ShortFence("a", LoseLeaseAsync)));
 
         _app.Database().Steps.ShouldBe("begin, guard a, rollback");
     }
@@ -55,7 +55,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [Fact]
     public async Task A_committed_request_succeeds_even_if_its_policy_is_to_abort()
     {
-        _app.Database().Before["commit"] = LoseAsync;
+        _app.Database().Before["commit"] = LoseLeaseAsync;
 
         (await _app.Sender.Send(new ShortFence("a", _app.Step("write")))).ShouldBe("done");
     }
@@ -85,7 +85,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [Fact]
     public async Task A_behavior_that_turns_an_exception_into_a_result_commits_nothing()
     {
-        await using var app = FencedApp.Create(configuration => configuration.AddBehavior<Swallow>());
+        await using var app = FencedApp.Create(configuration => configuration.AddBehavior<SwallowingBehavior>());
 
         var exception = await Should.ThrowAsync<InvalidOperationException>(app.Sender.Send(new Fence("a", () => throw new FormatException())));
 
@@ -98,7 +98,8 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [InlineData(false, "begin, guard a, commit")]
     public async Task Swallowed_behavior_exception_prevents_the_commit_only_after_the_handler_starts(bool afterHandler, string steps)
     {
-        _app.Services.AddSingleton<IPipelineBehavior<Fence, string>, Swallow>().AddSingleton<IPipelineBehavior<Fence, string>>(new Fail(afterHandler));
+        _app.Services.AddSingleton<IPipelineBehavior<Fence, string>, SwallowingBehavior>()
+            .AddSingleton<IPipelineBehavior<Fence, string>>(new ThrowingBehavior(afterHandler));
 
         var exception = await Record.ExceptionAsync(() => _app.Sender.Send(new Fence("a", _app.Step("write"))));
 
@@ -109,7 +110,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [Fact]
     public async Task A_behavior_that_is_registered_after_MediatR_cannot_hide_the_exception_of_the_handler()
     {
-        _app.Services.AddSingleton<IPipelineBehavior<Fence, string>, Swallow>();
+        _app.Services.AddSingleton<IPipelineBehavior<Fence, string>, SwallowingBehavior>();
 
         await Should.ThrowAsync<InvalidOperationException>(_app.Sender.Send(new Fence("a", () => throw new FormatException())));
 
@@ -142,7 +143,8 @@ public sealed class FencedRequestTests : IAsyncDisposable
 
         (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new Unlocked()))).Message.ShouldContain("has no lock");
         (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.CreateStream(new Rows()).ToListAsync().AsTask())).Message.ShouldContain("stream");
-        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new Fence("a", () => Task.CompletedTask)))).Message.ShouldBe("Register the database.");
+        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new Fence("a", () => Task.CompletedTask))))
+            .Message.ShouldBe("Register the database.");
     }
 
     [Fact]
@@ -151,10 +153,11 @@ public sealed class FencedRequestTests : IAsyncDisposable
         _app.Services.RemoveAll<IPipelineBehavior<Fence, string>>();
 
         (await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync)).Message.ShouldEndWith("call builder.AddRedisLocks().");
-        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new Fence("a", _app.Step("write"))))).Message.ShouldContain("AddRedisLocks");
+        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new Fence("a", _app.Step("write")))))
+            .Message.ShouldContain("AddRedisLocks");
     }
 
-    private Task LoseAsync()
+    private Task LoseLeaseAsync()
     {
         _app.Time.Advance(FencedApp.MaxHold);
         return Task.CompletedTask;
@@ -184,13 +187,19 @@ public sealed class FencedRequestTests : IAsyncDisposable
         public Task Handle(OnHandle request, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
-    private sealed class Fail(bool afterHandler) : IPipelineBehavior<Fence, string>
+    private sealed class ThrowingBehavior(bool afterHandler) : IPipelineBehavior<Fence, string>
     {
-        public async Task<string> Handle(Fence request, RequestHandlerDelegate<string> next, CancellationToken cancellationToken) =>
-            throw new FormatException(afterHandler ? await next(cancellationToken) : "invalid");
+        public async Task<string> Handle(Fence request, RequestHandlerDelegate<string> next, CancellationToken cancellationToken)
+        {
+            var message = "invalid";
+            if (afterHandler)
+                message = await next(cancellationToken);
+
+            throw new FormatException(message);
+        }
     }
 
-    private sealed class Swallow : IPipelineBehavior<Fence, string>
+    private sealed class SwallowingBehavior : IPipelineBehavior<Fence, string>
     {
         public async Task<string> Handle(Fence request, RequestHandlerDelegate<string> next, CancellationToken cancellationToken) =>
             (await Should.ThrowAsync<FormatException>(() => next(cancellationToken))).Message;

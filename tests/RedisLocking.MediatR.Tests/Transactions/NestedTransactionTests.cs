@@ -21,7 +21,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     {
         _app.Database().Before[end] = () => Task.WhenAll(_app.ShouldBeHeldAsync("b"), _app.ShouldBeHeldAsync("c"), _app.ShouldBeHeldAsync("d"));
 
-        var failure = await Record.ExceptionAsync(() => InTransactionAsync(async () =>
+        var failure = await Record.ExceptionAsync(() => RunInTransactionAsync(async () =>
         {
             await SendAsync(new Plain("b", _app.Step("1")));
             await SendAsync(new Fence("c", _app.Step("2")));
@@ -38,7 +38,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     }
 
     [Fact]
-    public Task A_handler_cannot_release_its_lock_before_the_commit() => InTransactionAsync(async () =>
+    public Task A_handler_cannot_release_its_lock_before_the_commit() => RunInTransactionAsync(async () =>
     {
         await SendAsync(new Plain("b", () => _app.Accessor.Lease!.ReleaseAsync().AsTask()));
         await _app.ShouldBeHeldAsync("b");
@@ -49,7 +49,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     {
         await using var other = await _app.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero);
 
-        await InTransactionAsync(async () =>
+        await RunInTransactionAsync(async () =>
         {
             await SendAsync(new Plain("b", _app.Step("1")));
             await Should.ThrowAsync<LockConflictException>(SendAsync(new Pair("b", "c", _app.Step("never"))));
@@ -67,7 +67,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     {
         _app.Database().FailOnce(step, new RecordedDatabaseException());
 
-        await Should.ThrowAsync(InTransactionAsync(() => Record.ExceptionAsync(() => SendAsync(new Fence("b", _app.Step("write")))).AsTask()), thrown);
+        await Should.ThrowAsync(RunInTransactionAsync(() => Record.ExceptionAsync(() => SendAsync(new Fence("b", _app.Step("write")))).AsTask()), thrown);
 
         Steps.ShouldEndWith($"{step}, rollback");
         await _app.ShouldBeFreeAsync("b");
@@ -76,7 +76,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     [Fact]
     public async Task Nested_lease_lost_after_its_request_completes_prevents_the_commit()
     {
-        var lost = await Should.ThrowAsync<LockLostException>(InTransactionAsync(async () =>
+        var lost = await Should.ThrowAsync<LockLostException>(RunInTransactionAsync(async () =>
         {
             await SendAsync(new ShortPlain("b", _app.Step("write")));
             _app.Time.Advance(FencedApp.MaxHold);
@@ -88,7 +88,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     [Fact]
     public async Task Parallel_nested_requests_run_one_at_a_time()
     {
-        await InTransactionAsync(() => Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Task.Run(() => SendAsync(new Fence("b", async () =>
+        await RunInTransactionAsync(() => Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Task.Run(() => SendAsync(new Fence("b", async () =>
         {
             await _app.Database().StepAsync("read");
             await SendAsync(new Plain("c", _app.Step("write")));
@@ -103,11 +103,15 @@ public sealed class NestedTransactionTests : IAsyncDisposable
         var resume = new TaskCompletionSource();
         Task? unawaited = null;
 
-        var outer = InTransactionAsync(() => Task.FromResult(unawaited = SendAsync(new Plain("b", async () =>
+        var outer = RunInTransactionAsync(() =>
         {
-            await resume.Task;
-            await _app.Database().StepAsync("late");
-        }))));
+            unawaited = SendAsync(new Plain("b", async () =>
+            {
+                await resume.Task;
+                await _app.Database().StepAsync("late");
+            }));
+            return Task.CompletedTask;
+        });
         await Eventually.BecomesTrueAsync(() => Steps.Contains("guard b"), "the nested request has started");
         resume.SetResult();
         await outer.WithTestTimeout();
@@ -122,8 +126,13 @@ public sealed class NestedTransactionTests : IAsyncDisposable
         var resume = new TaskCompletionSource();
         Task? unawaited = null;
 
-        var outer = InTransactionAsync(() => SendAsync(new Plain("b", () =>
-            Task.FromResult(unawaited = Task.WhenAll(SendAsync(new Plain("c", () => resume.Task)), SendAsync(new Plain("b", _app.Step("late"))))))));
+        var outer = RunInTransactionAsync(() => SendAsync(new Plain("b", () =>
+        {
+            var blocked = SendAsync(new Plain("c", () => resume.Task));
+            var queued = SendAsync(new Plain("b", _app.Step("late")));
+            unawaited = Task.WhenAll(blocked, queued);
+            return Task.CompletedTask;
+        })));
         await Eventually.BecomesTrueAsync(() => unawaited is not null, "both requests are sent");
         resume.SetResult();
         await outer.WithTestTimeout();
@@ -135,21 +144,21 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     [Fact]
     public async Task Request_sent_during_the_commit_runs_in_a_separate_transaction_afterward()
     {
-        var commits = new TaskCompletionSource();
+        var commitStarted = new TaskCompletionSource();
         var isSent = new TaskCompletionSource();
         Task? late = null;
         _app.Database().Before["commit"] = () =>
         {
-            commits.TrySetResult();
+            commitStarted.TrySetResult();
             return isSent.Task;
         };
 
-        await InTransactionAsync(async () =>
+        await RunInTransactionAsync(async () =>
         {
             await SendAsync(new Plain("b", _app.Step("1")));
             late = Task.Run(async () =>
             {
-                await commits.Task;
+                await commitStarted.Task;
                 var sent = SendAsync(new Fence("b", _app.Step("2")));
                 isSent.SetResult();
                 await sent;
@@ -166,7 +175,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
         await using var scope = _app.Get<IServiceScopeFactory>().CreateAsyncScope();
         var other = scope.ServiceProvider.GetRequiredService<ISender>();
 
-        await InTransactionAsync(async () =>
+        await RunInTransactionAsync(async () =>
         {
             await other.Send(new Plain("b", _app.Step("1")));
             await other.Send(new Fence("b", _app.Step("2")));
@@ -183,7 +192,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     {
         _app.Database().Before["commit"] = () => Task.WhenAll(_app.ShouldBeHeldAsync("b"), _app.ShouldBeHeldAsync("c"));
 
-        await InTransactionAsync(() => SendAsync(new Audit("b", () => SendAsync(new Fence("c", _app.Step("write"))))));
+        await RunInTransactionAsync(() => SendAsync(new Audit("b", () => SendAsync(new Fence("c", _app.Step("write"))))));
 
         Steps.ShouldBe("begin, guard a, guard b, audit begin, audit guard b, guard c, audit guard c, write, audit commit, commit");
     }
@@ -191,7 +200,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     [Fact]
     public async Task Nested_read_locks_and_permits_do_not_guard_the_transaction()
     {
-        await InTransactionAsync(async () =>
+        await RunInTransactionAsync(async () =>
         {
             for (var count = 0; count < 3; count++)
                 await SendAsync(new Permit("mail", () => SendAsync(new Permit("mail", () => SendAsync(new Read("b", () => Task.CompletedTask))))));
@@ -208,7 +217,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     {
         IAsyncEnumerator<int>? rows = null;
 
-        await InTransactionAsync(async () =>
+        await RunInTransactionAsync(async () =>
         {
             await foreach (var row in _app.Sender.CreateStream(new Rows()))
                 await SendAsync(new Plain("b", _app.Step($"{row}")));
@@ -223,7 +232,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
         await _app.ShouldBeFreeAsync("rows");
     }
 
-    private Task<string> InTransactionAsync(Func<Task> handler) => SendAsync(new Fence("a", handler));
+    private Task<string> RunInTransactionAsync(Func<Task> handler) => SendAsync(new Fence("a", handler));
 
     private Task<string> SendAsync(Work request) => _app.Sender.Send(request).WithTestTimeout();
 

@@ -13,30 +13,30 @@ public sealed class NewerMediatRTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Locking_works_with_the_minimum_MediatR_version(bool outermost) =>
-        (await VersionedScenario.RunAsync(outermost)).ShouldBe("MediatR 12; order:1 held; streamed count count; order:1 lost");
+    public async Task Locking_works_with_the_minimum_MediatR_version(bool isOutermost) =>
+        (await VersionedScenario.RunAsync(isOutermost)).ShouldBe("MediatR 12; order:1 held; streamed count count; order:1 lost");
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Same_binary_works_with_a_newer_MediatR_version(bool outermost) =>
-        (await RunAsync(new NewerMediatR(), outermost)).ShouldBe("MediatR 15; order:1 held; streamed count count; order:1 lost");
+    public async Task Same_binary_works_with_a_newer_MediatR_version(bool isOutermost) =>
+        (await RunAsync(new NewerMediatR(), isOutermost)).ShouldBe("MediatR 15; order:1 held; streamed count count; order:1 lost");
 
-    private static Task<string> RunAsync(AssemblyLoadContext context, bool outermost)
+    private static Task<string> RunAsync(AssemblyLoadContext context, bool isOutermost)
     {
         var scenario = context.LoadFromAssemblyPath(typeof(VersionedScenario).Assembly.Location).GetType(typeof(VersionedScenario).FullName!)!;
-        return (Task<string>)scenario.GetMethod(nameof(VersionedScenario.RunAsync))!.Invoke(null, [outermost])!;
+        return (Task<string>)scenario.GetMethod(nameof(VersionedScenario.RunAsync))!.Invoke(null, [isOutermost])!;
     }
 
     /// <summary>Reloads the assemblies that depend on MediatR against the newer version, and shares all other assemblies with the tests.</summary>
     private sealed class NewerMediatR() : AssemblyLoadContext("newer MediatR")
     {
-        private static readonly string Newer = typeof(NewerMediatRTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+        private static readonly string NewerAssemblyPath = typeof(NewerMediatRTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
             .Single(metadata => metadata.Key == nameof(NewerMediatR)).Value!;
 
         protected override Assembly? Load(AssemblyName assemblyName) => assemblyName.Name switch
         {
-            "MediatR" => LoadFromAssemblyPath(Newer),
+            "MediatR" => LoadFromAssemblyPath(NewerAssemblyPath),
             "RedisLocking.MediatR" => LoadFromAssemblyPath(typeof(LockingBehavior<,>).Assembly.Location),
             _ => null,
         };

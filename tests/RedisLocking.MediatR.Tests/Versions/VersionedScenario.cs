@@ -10,30 +10,30 @@ internal static class VersionedScenario
 {
     private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);
 
-    public static async Task<string> RunAsync(bool outermost)
+    public static async Task<string> RunAsync(bool isOutermost)
     {
         var time = new ManualTime();
         var services = new ServiceCollection();
         services.AddSingleton<TimeProvider>(time).AddInMemoryLocking().AddLogging();
-        AddMediatR(services, outermost);
+        AddMediatR(services, isOutermost);
         services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { MaxHold = MaxHold });
         services.AddTransient<IRequestHandler<Pay, string>, PayHandler>();
         services.AddTransient<IStreamRequestHandler<Count, string>, CountHandler>();
         await using var provider = services.BuildServiceProvider();
         var sender = provider.GetRequiredService<ISender>();
 
-        return string.Join("; ",
-            $"MediatR {typeof(ISender).Assembly.GetName().Version!.Major}",
-            await sender.Send(new Pay(1, Cancelled: false)),
-            $"streamed {string.Join(' ', await sender.CreateStream(new Count()).ToListAsync())}",
-            await LoseAsync(sender));
+        var version = typeof(ISender).Assembly.GetName().Version!.Major;
+        var response = await sender.Send(new Pay(1, LosesLease: false));
+        var streamed = await sender.CreateStream(new Count()).ToListAsync();
+        var loss = await LoseLeaseAsync(sender);
+        return $"MediatR {version}; {response}; streamed {string.Join(' ', streamed)}; {loss}";
     }
 
     // Newer versions declare this extension method in a class with a different name, so it's called by reflection.
-    private static void AddMediatR(IServiceCollection services, bool outermost)
+    private static void AddMediatR(IServiceCollection services, bool isOutermost)
     {
         var configuration = new MediatRServiceConfiguration { TypeEvaluator = _ => false };
-        if (outermost)
+        if (isOutermost)
             services.AddMediatRLocking();
         else
             configuration.AddLocking();
@@ -45,11 +45,11 @@ internal static class VersionedScenario
         extensions.GetMethod("AddMediatR", [typeof(IServiceCollection), typeof(MediatRServiceConfiguration)])!.Invoke(null, [services, configuration]);
     }
 
-    private static async Task<string> LoseAsync(ISender sender)
+    private static async Task<string> LoseLeaseAsync(ISender sender)
     {
         try
         {
-            return await sender.Send(new Pay(1, Cancelled: true)).WaitAsync(TimeSpan.FromSeconds(30));
+            return await sender.Send(new Pay(1, LosesLease: true)).WaitAsync(TimeSpan.FromSeconds(30));
         }
         catch (LockLostException lost)
         {
@@ -58,7 +58,7 @@ internal static class VersionedScenario
     }
 
     [Locked("order:{Id}")]
-    private sealed record Pay(int Id, bool Cancelled) : IRequest<string>;
+    private sealed record Pay(int Id, bool LosesLease) : IRequest<string>;
 
     [Locked("count")]
     private sealed record Count : IStreamRequest<string>;
@@ -73,12 +73,12 @@ internal static class VersionedScenario
     {
         public async Task<string> Handle(Pay request, CancellationToken cancellationToken)
         {
-            if (!request.Cancelled)
+            if (!request.LosesLease)
                 return $"{accessor.Lease!.Name} held";
 
             ((ManualTime)time).Advance(MaxHold);
             await Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
-            return "never told";
+            return "not canceled";
         }
     }
 
