@@ -142,11 +142,14 @@ public sealed class AddRedisLocksSetupTests
     [InlineData("", "AddIdempotency()", "first: 204, duplicate: 204, runs: 2")]
     [InlineData("", "AddIdempotency(null)", "first: 204, duplicate: 204, runs: 2")]
     [InlineData("using FastEndpoints;", "AddIdempotency(configure: options => options.Application = \"shop\")", "first: 204, duplicate: 204, runs: 2")]
-    public async Task AddIdempotency_resolves_to_the_FastEndpoints_method_when_both_apply(string head, string call, string result) => (await new Application(
-        $".{call}",
-        """
-        var isOurs = builder.Services.Any(service => service.ServiceType.Name == "IdempotentEndpoints");
-        app.MapPost("/", async () => { await Work.Run(); return isOurs ? Results.NoContent() : Results.Ok(); });
-        """)
-    { Head = head }.RunAsync()).ShouldBe(result);
+    public async Task AddIdempotency_resolves_to_the_FastEndpoints_method_when_both_apply(string head, string call, string result)
+    {
+        const string Pipeline = """
+            var isOurs = builder.Services.Any(service => service.ServiceType.Name == "IdempotentEndpoints");
+            app.MapPost("/", async () => { await Work.Run(); return isOurs ? Results.NoContent() : Results.Ok(); });
+            """;
+        var application = new Application($".{call}", Pipeline) { Head = head };
+
+        (await application.RunAsync()).ShouldBe(result);
+    }
 }

@@ -11,16 +11,16 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
 {
     public string Provider { get; init; } = ".AddRedisLocking(args[0], options => options.OperationDeadline = TimeSpan.FromSeconds(20))";
 
-    /// <summary>Statements that use <c>builder</c>, before the services are added.</summary>
+    /// <summary>Gets the statements that use <c>builder</c>, before the services are added.</summary>
     public string Builder { get; init; } = "";
 
-    /// <summary>Using directives and assembly attributes.</summary>
+    /// <summary>Gets the using directives and assembly attributes.</summary>
     public string Head { get; init; } = "";
 
-    /// <summary>A package that the application doesn't reference.</summary>
+    /// <summary>Gets a package that the application doesn't reference.</summary>
     public string? Without { get; init; }
 
-    /// <summary>The name of the entry assembly.</summary>
+    /// <summary>Gets the name of the entry assembly.</summary>
     public string Name { get; init; } = "Shop";
 
     public string Source => $$"""
@@ -50,9 +50,9 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
                 Work.Http.BaseAddress = new Uri(app.Urls.First());
                 result = $"first: {await Work.Send()}, duplicate: {Work.Duplicate}, runs: {Work.Runs}";
             }
-            catch (InvalidOperationException refusal)
+            catch (InvalidOperationException failure)
             {
-                result = $"no start: {refusal.Message}";
+                result = $"no start: {failure.Message}";
             }
         }
         Console.WriteLine(result);

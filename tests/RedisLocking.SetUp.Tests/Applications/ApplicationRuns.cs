@@ -12,7 +12,7 @@ internal static class ApplicationRuns
 {
     public const string RanOnce = "first: 200, duplicate: 409, runs: 1";
 
-    private static readonly Assembly Tests = typeof(ApplicationRuns).Assembly;
+    private static readonly Assembly TestAssembly = typeof(ApplicationRuns).Assembly;
 
     private static readonly ImmutableArray<DiagnosticAnalyzer> Analyzers =
     [
@@ -24,17 +24,17 @@ internal static class ApplicationRuns
     private static readonly PortableExecutableReference[] Libraries =
     [
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-            .Where(path => path != Tests.Location && Path.GetFileNameWithoutExtension(path) is not ("RedisLocking.Analyzers" or "RedisLocking.TestSupport"))
+            .Where(path => path != TestAssembly.Location)
+            .Where(path => Path.GetFileNameWithoutExtension(path) is not ("RedisLocking.Analyzers" or "RedisLocking.TestSupport"))
             .Select(path => MetadataReference.CreateFromFile(path)),
     ];
 
     /// <summary>Returns the IDs of the warnings that the RedisLocking analyzers report.</summary>
-    public static async Task<string[]> WarningsAsync(this Application application) =>
-    [
-        .. (await Compile(application).WithAnalyzers(Analyzers).GetAnalyzerDiagnosticsAsync())
-            .Where(diagnostic => diagnostic.Severity >= DiagnosticSeverity.Warning)
-            .Select(diagnostic => diagnostic.Id),
-    ];
+    public static async Task<string[]> WarningsAsync(this Application application)
+    {
+        var diagnostics = await Compile(application).WithAnalyzers(Analyzers).GetAnalyzerDiagnosticsAsync();
+        return [.. diagnostics.Where(diagnostic => diagnostic.Severity >= DiagnosticSeverity.Warning).Select(diagnostic => diagnostic.Id)];
+    }
 
     /// <summary>Runs the application and returns its output. The last line contains the result.</summary>
     public static async Task<string> RunAsync(this Application application)
@@ -43,7 +43,7 @@ internal static class ApplicationRuns
         try
         {
             Compile(application).Emit(Path.Combine(folder, $"{application.Name}.dll")).Success.ShouldBeTrue();
-            File.Copy(Path.ChangeExtension(Tests.Location, "runtimeconfig.json"), Path.Combine(folder, $"{application.Name}.runtimeconfig.json"));
+            File.Copy(Path.ChangeExtension(TestAssembly.Location, "runtimeconfig.json"), Path.Combine(folder, $"{application.Name}.runtimeconfig.json"));
             var paths = GetLibraries(application).Select(library => library.FilePath!);
             foreach (var path in paths.Where(path => path.StartsWith(AppContext.BaseDirectory, StringComparison.Ordinal)))
                 File.CreateSymbolicLink(Path.Combine(folder, Path.GetFileName(path)), path);

@@ -11,7 +11,7 @@ public sealed class EndpointTests
     private const string RequireLock = """app.MapPost("/", Work.Run).RequireLock("a");""";
     private const string RequireIdempotency = """app.MapPost("/", Work.Run).RequireIdempotency();""";
 
-    private const string OwnMiddleware = """
+    private const string CustomMiddleware = """
         app.Use(async (context, next) =>
         {
             var name = context.GetEndpoint().Metadata.GetMetadata<LockedAttribute>().Templates[0];
@@ -34,7 +34,8 @@ public sealed class EndpointTests
 
     [Theory]
     [MemberData(nameof(Endpoints))]
-    public Task AddEndpointLocking_is_sufficient_to_protect_an_endpoint(string endpoint) => new Application(".AddEndpointLocking()", endpoint).ShouldBeLockedAsync();
+    public Task AddEndpointLocking_is_sufficient_to_protect_an_endpoint(string endpoint) =>
+        new Application(".AddEndpointLocking()", endpoint).ShouldBeLockedAsync();
 
     [Fact]
     public Task Startup_fails_for_an_idempotent_endpoint_if_only_AddLocking_is_called() =>
@@ -54,7 +55,8 @@ public sealed class EndpointTests
     [InlineData(".AddInMemoryLocking()")]
     [InlineData(".AddTestLocking()")]
     [InlineData(""".AddKeyedRedisLocking("main", args[0])""")]
-    public Task Every_provider_registration_adds_the_startup_check(string provider) => new Application(Pipeline: Locked) { Provider = provider }.ShouldNotStartAsync(Remedy);
+    public Task Every_provider_registration_adds_the_startup_check(string provider) =>
+        new Application(Pipeline: Locked) { Provider = provider }.ShouldNotStartAsync(Remedy);
 
     [Theory]
     [InlineData(RequireLock)]
@@ -76,7 +78,7 @@ public sealed class EndpointTests
     [InlineData("RedisLocking.AspNetCore")]
     public async Task Custom_locking_middleware_works_and_a_warning_suggests_the_declaration(string? without)
     {
-        var application = new Application(Pipeline: OwnMiddleware + Locked) { Without = without };
+        var application = new Application(Pipeline: CustomMiddleware + Locked) { Without = without };
 
         var log = await application.RunAsync();
 
@@ -87,7 +89,8 @@ public sealed class EndpointTests
 
     [Fact]
     public Task ReadsLockAttributes_suppresses_the_warning_for_custom_middleware() =>
-        new Application(Pipeline: OwnMiddleware + Locked) { Head = "[assembly: ReadsLockAttributes(AttributePlaces.Endpoints)]" }.ShouldBeLockedAsync();
+        new Application(Pipeline: CustomMiddleware + Locked) { Head = "[assembly: ReadsLockAttributes(AttributePlaces.Endpoints)]" }
+            .ShouldBeLockedAsync();
 
     [Fact]
     public Task ReadsLockAttributes_for_other_places_does_not_suppress_the_endpoint_error() =>

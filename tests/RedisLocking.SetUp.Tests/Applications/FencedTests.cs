@@ -12,7 +12,7 @@ public sealed class FencedTests
         public sealed class FencedAttribute<T> : Attribute, IFencedWork
         {
             public void CheckSetUp(IServiceProvider services) { }
-            public void CheckAnswerStore(IServiceProvider services, IAnswerStore answers) { }
+            public void CheckAnswerStore(IServiceProvider services, IAnswerStore responseStore) { }
             public Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken ct) =>
                 throw new NotSupportedException();
         }

@@ -14,8 +14,8 @@ public sealed class MediatRTests
     [InlineData(AddMediatR + ".AddLocking()")] // The parenthesis is in the wrong place.
     public async Task Analyzer_warns_and_the_request_fails_without_the_locking_behavior(string services)
     {
-        await Shop(services).ShouldFailTheRequestAsync(Remedy);
-        (await Shop(services).WarningsAsync()).ShouldBe(["RL0010"]);
+        await CreateShop(services).ShouldFailTheRequestAsync(Remedy);
+        (await CreateShop(services).WarningsAsync()).ShouldBe(["RL0010"]);
     }
 
     [Theory]
@@ -23,15 +23,16 @@ public sealed class MediatRTests
     [InlineData(".AddMediatRLocking()" + AddMediatR)]
     [InlineData(AddMediatRWithLocks)]
     [InlineData(AddMediatR + ".AddSingleton(typeof(IPipelineBehavior<,>), typeof(LockingBehavior<,>))")]
-    public Task Every_registration_of_the_locking_behavior_locks_the_request(string services) => Shop(services).ShouldBeLockedAsync();
+    public Task Every_registration_of_the_locking_behavior_locks_the_request(string services) => CreateShop(services).ShouldBeLockedAsync();
 
     [Fact]
     public Task Startup_error_includes_the_missing_MediatR_package() =>
-        (Shop(AddMediatR) with { Without = "RedisLocking.MediatR" }).ShouldNotStartAsync($"{Remedy} Both require the package RedisLocking.MediatR.");
+        (CreateShop(AddMediatR) with { Without = "RedisLocking.MediatR" })
+            .ShouldNotStartAsync($"{Remedy} Both require the package RedisLocking.MediatR.");
 
     [Fact]
     public Task An_application_that_removes_the_behavior_does_not_start() =>
-        (Shop(AddMediatR + ".AddMediatRLocking().RemoveAll(typeof(IPipelineBehavior<,>))") with
+        (CreateShop(AddMediatR + ".AddMediatRLocking().RemoveAll(typeof(IPipelineBehavior<,>))") with
         {
             Head = "using MediatR; using Microsoft.Extensions.DependencyInjection.Extensions;",
         }).ShouldNotStartAsync(Remedy);
@@ -55,7 +56,7 @@ public sealed class MediatRTests
     [InlineData("[Idempotent]", "", "Put the attribute on the endpoint that sends it.")]
     public async Task Analyzer_warns_and_startup_fails_for_a_misplaced_attribute(string onRequest, string onHandle, string remedy)
     {
-        var shop = Shop(AddMediatRWithLocks, onRequest, onHandle);
+        var shop = CreateShop(AddMediatRWithLocks, onRequest, onHandle);
 
         await shop.ShouldNotStartAsync(remedy);
         (await shop.WarningsAsync()).ShouldBe(["RL0009"]);
@@ -63,13 +64,13 @@ public sealed class MediatRTests
 
     [Fact]
     public async Task Redundant_attribute_on_Handle_does_not_affect_a_locked_request() =>
-        (await Shop(AddMediatRWithLocks, onHandle: Locked).RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
+        (await CreateShop(AddMediatRWithLocks, onHandle: Locked).RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
 
     [Fact]
     public async Task Custom_locking_behavior_works_and_can_be_declared()
     {
         const string declaration = "[assembly: ReadsLockAttributes(AttributePlaces.MediatRRequests)]";
-        var shop = Shop(AddMediatR + ".AddSingleton<IPipelineBehavior<Pay, Unit>, Own>()");
+        var shop = CreateShop(AddMediatR + ".AddSingleton<IPipelineBehavior<Pay, Unit>, Own>()");
         shop = shop with
         {
             Types = shop.Types + """
@@ -92,7 +93,7 @@ public sealed class MediatRTests
         await (shop with { Head = shop.Head + declaration }).ShouldBeLockedAsync();
     }
 
-    private static Application Shop(string services, string onRequest = Locked, string onHandle = "") => new()
+    private static Application CreateShop(string services, string onRequest = Locked, string onHandle = "") => new()
     {
         Head = "using MediatR;",
         Services = services,

@@ -1,6 +1,6 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
-/// <summary>The fence cannot see a connection that the application opens itself, so the start says that there may be one.</summary>
+/// <summary>Verifies that startup warns if the application can open separate database connections, whose writes aren't fenced.</summary>
 [Tier.System]
 public sealed class OtherConnectionTests
 {
@@ -9,21 +9,21 @@ public sealed class OtherConnectionTests
     [InlineData("class Reports(Npgsql.NpgsqlConnection injected);", "NpgsqlConnection")]
     [InlineData("class Reports { object Open(Npgsql.NpgsqlDataSource source) => source.CreateCommand(); }", "NpgsqlDataSource.CreateCommand")]
     [InlineData("class Reports { object Open(System.Data.Common.DbDataSource source) => source.OpenConnection(); }", "DbDataSource.OpenConnection")]
-    public async Task An_application_that_can_open_a_connection_is_warned_and_starts(string type, string opener)
+    public async Task Startup_warns_and_succeeds_if_the_application_can_open_a_separate_connection(string type, string connectionApi)
     {
-        var log = await Shop(type).RunAsync();
+        var log = await CreateShop(type).RunAsync();
 
         log.ShouldContain("RedisLocking.OtherConnections[121]");
-        log.ShouldContain($"Shop uses {opener},");
+        log.ShouldContain($"Shop uses {connectionApi},");
         log.ShouldEndWith(ApplicationRuns.RanOnce);
     }
 
     [Theory]
     [InlineData("class Reports { object Open(ShopDb db) { db.Database.OpenConnection(); return db.Database.GetDbConnection().CreateCommand(); } }")]
     [InlineData("class Options { object Use(DbContextOptionsBuilder options, Npgsql.NpgsqlDataSource source) => options.UseNpgsql(source); }")]
-    public Task The_connection_of_the_context_is_no_reason_to_warn(string type) => Shop(type).ShouldBeLockedAsync();
+    public Task Startup_does_not_warn_about_the_connection_of_the_DbContext(string type) => CreateShop(type).ShouldBeLockedAsync();
 
-    private static Application Shop(string type) => new(
+    private static Application CreateShop(string type) => new(
         ".AddEndpointLocking().AddDbContext<ShopDb>(options => options.UseNpgsql())",
         """app.MapPost("/", [Locked("a")] () => Work.Run());""",
         "public class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options);" + type)

@@ -20,9 +20,9 @@ public sealed class FastEndpointsTests
 
         await using var others = await locks.AllOf(locks.Mutex("order:2"), locks.Mutex("card:3")).AcquireAsync(TimeSpan.Zero);
 
-        (await (await http.PostAsync("pay/1", null)).Content.ReadAsStringAsync()).ShouldBe("card:1 order:1");
-        (await http.PostAsync("pay/2", null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
-        (await http.PostAsync("pay/3", null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await (await http.PostAsync("pay/1", content: null)).Content.ReadAsStringAsync()).ShouldBe("card:1 order:1");
+        (await http.PostAsync("pay/2", content: null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await http.PostAsync("pay/3", content: null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
     }
 
     [Fact]
@@ -67,7 +67,11 @@ public sealed class FastEndpointsTests
         builder.Logging.ClearProviders();
         var services = builder.Services.AddInMemoryLocking().AddProblemDetails().AddEndpointsApiExplorer()
             .AddEndpointLocking(idempotency: options => options.AddPolicy("at-most-once", new IdempotencyPolicy { AtMostOnce = true }));
-        services.AddFastEndpoints(options => (options.DisableAutoDiscovery, options.Assemblies) = (true, [typeof(Pay).Assembly]));
+        services.AddFastEndpoints(options =>
+        {
+            options.DisableAutoDiscovery = true;
+            options.Assemblies = [typeof(Pay).Assembly];
+        });
         #region pipelines-commands-add
         services.AddCommandMiddleware(c => c.Register(typeof(LockMiddleware<,>)));
         #endregion
@@ -96,7 +100,11 @@ public sealed class FastEndpointsTests
             AllowAnonymous();
         }
 
-        public override async Task HandleAsync(CancellationToken ct) => await Send.StringAsync(await new Charge(Route<int>("id")).ExecuteAsync(ct), cancellation: ct);
+        public override async Task HandleAsync(CancellationToken ct)
+        {
+            var heldLocks = await new Charge(Route<int>("id")).ExecuteAsync(ct);
+            await Send.StringAsync(heldLocks, cancellation: ct);
+        }
     }
 
     [Locked("card:{Id}")]
@@ -104,7 +112,8 @@ public sealed class FastEndpointsTests
 
     public sealed class ChargeHandler : ICommandHandler<Charge, string>
     {
-        public Task<string> ExecuteAsync(Charge command, CancellationToken ct) => Task.FromResult(string.Join(' ', new LockLeaseAccessor().Leases.Select(lease => lease.Name)));
+        public Task<string> ExecuteAsync(Charge command, CancellationToken ct) =>
+            Task.FromResult(string.Join(' ', new LockLeaseAccessor().Leases.Select(lease => lease.Name)));
     }
 
     [Locked("cart:{Id}")]
@@ -115,8 +124,13 @@ public sealed class FastEndpointsTests
 
     public sealed class DropSign : IPreProcessor<Cart>
     {
-        public Task PreProcessAsync(IPreProcessorContext<Cart> context, CancellationToken ct) =>
-            Task.FromResult(context.Request?.Id = Math.Abs(context.Request.Id));
+        public Task PreProcessAsync(IPreProcessorContext<Cart> context, CancellationToken ct)
+        {
+            if (context.Request is { } cart)
+                cart.Id = Math.Abs(cart.Id);
+
+            return Task.CompletedTask;
+        }
     }
 
     public sealed class Checkout(ILockLeaseAccessor held) : Endpoint<Cart>

@@ -20,7 +20,8 @@ public sealed class FencedMessageTests
         var locks = root.GetRequiredService<IMessageLocks>();
         var database = root.GetRequiredService<RecordedDatabase>();
 
-        (await Should.ThrowAsync<InvalidOperationException>(() => locks.RunAsync(new Buy(1), WriteAsync))).Message.ShouldContain("RunAsync(message, services, work)");
+        (await Should.ThrowAsync<InvalidOperationException>(() => locks.RunAsync(new Buy(1), WriteAsync)))
+            .Message.ShouldContain("RunAsync(message, services, work)");
         await Should.ThrowAsync<InvalidOperationException>(() => locks.RunAsync(new Buy(1), root, WriteAsync));
         await RunAsync(new Buy(1), scope.ServiceProvider, CancellationToken.None);
 
@@ -43,7 +44,8 @@ public sealed class FencedMessageTests
         await using var scope = root.CreateAsyncScope();
         var locks = root.GetRequiredService<IMessageLocks>();
 
-        await locks.RunAsync(new Buy(1), scope.ServiceProvider, token => locks.RunAsync(new Buy(2), new Wrapper(scope.ServiceProvider), _ => Task.CompletedTask, token));
+        await locks.RunAsync(
+            new Buy(1), scope.ServiceProvider, token => locks.RunAsync(new Buy(2), new Wrapper(scope.ServiceProvider), _ => Task.CompletedTask, token));
 
         root.GetRequiredService<RecordedDatabase>().Steps.ShouldBe("begin, guard product:1, guard product:2, commit");
     }
@@ -63,7 +65,9 @@ public sealed class FencedMessageTests
             if (usesAddLocking)
                 configuration.AddLocking();
         });
-        _ = usesAddLocking ? builder.Services : builder.Services.AddMediatRLocking();
+        if (!usesAddLocking)
+            builder.Services.AddMediatRLocking();
+
         AddDatabase(builder.Services).AddEndpointLocking();
         await using var app = builder.Build();
         app.MapPost("/", [Idempotent, Fenced] async (ISender sender, IMessageLocks messages) =>
@@ -76,10 +80,14 @@ public sealed class FencedMessageTests
         var database = app.Services.GetRequiredService<RecordedDatabase>();
         var locks = app.Services.GetRequiredService<TestLocks>();
         IReadOnlyList<LockName> held = [];
-        database.Before["commit"] = () => Task.FromResult(held = locks.Held);
+        database.Before["commit"] = () =>
+        {
+            held = locks.Held;
+            return Task.CompletedTask;
+        };
 
         using var http = new HttpClient { DefaultRequestHeaders = { { "Idempotency-Key", "k" } } };
-        using var response = (await http.PostAsync(app.Urls.Single(), null)).EnsureSuccessStatusCode();
+        using var response = (await http.PostAsync(app.Urls.Single(), content: null)).EnsureSuccessStatusCode();
 
         database.Steps.ShouldBe("begin, guard key, guard product:1, write, write, guard count, keep, commit");
         new LockName[] { "count", "product:1" }.ShouldBeSubsetOf(held);

@@ -41,8 +41,16 @@ public sealed class HangfireTests
         #endregion
     }
 
-    private static BackgroundJobServer Start(JobStorage storage, NightlyReport job) =>
-        new(new BackgroundJobServerOptions { Activator = new OneJob(job), WorkerCount = 1, SchedulePollingInterval = TimeSpan.FromMilliseconds(200) }, storage);
+    private static BackgroundJobServer Start(JobStorage storage, NightlyReport job)
+    {
+        var options = new BackgroundJobServerOptions
+        {
+            Activator = new SingleJobActivator(job),
+            WorkerCount = 1,
+            SchedulePollingInterval = TimeSpan.FromMilliseconds(200),
+        };
+        return new BackgroundJobServer(options, storage);
+    }
 
     #region hangfire-job
     public sealed class NightlyReport(ILockProvider locks, WrittenReports reports)
@@ -58,7 +66,7 @@ public sealed class HangfireTests
     }
     #endregion
 
-    private sealed class OneJob(object job) : JobActivator
+    private sealed class SingleJobActivator(object job) : JobActivator
     {
         public override object ActivateJob(Type jobType) => job;
     }

@@ -23,9 +23,9 @@ public sealed class MessageLocksTests : IAsyncDisposable
     [Fact]
     public async Task Runtime_type_of_the_message_determines_the_lock()
     {
-        (await LockOfAsync(new Pay(" Ada "))).ShouldBe("user:ada");
-        (await LockOfAsync(new Named("import:1"))).ShouldBe("import:1");
-        (await LockOfAsync("no attribute")).ShouldBe("");
+        (await GetLockNameAsync(new Pay(" Ada "))).ShouldBe("user:ada");
+        (await GetLockNameAsync(new Named("import:1"))).ShouldBe("import:1");
+        (await GetLockNameAsync("no attribute")).ShouldBe("");
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class MessageLocksTests : IAsyncDisposable
     {
         await Should.ThrowAsync<FormatException>(() => Locks.RunAsync(new Pay("ada"), _ => throw new FormatException()));
 
-        (await LockOfAsync(new Pay("ada"))).ShouldBe("user:ada");
+        (await GetLockNameAsync(new Pay("ada"))).ShouldBe("user:ada");
     }
 
     [Fact]
@@ -46,9 +46,10 @@ public sealed class MessageLocksTests : IAsyncDisposable
 
     [Fact]
     public async Task Invalid_template_error_lists_the_message_type_and_its_properties() =>
-        (await Should.ThrowAsync<InvalidOperationException>(() => LockOfAsync(new Wrong(1)))).Message.ShouldContain("Wrong has the properties Id");
+        (await Should.ThrowAsync<InvalidOperationException>(() => GetLockNameAsync(new InvalidMessage(1))))
+            .Message.ShouldContain("InvalidMessage has the properties Id");
 
-    private Task<string> LockOfAsync(object message, CancellationToken cancellationToken = default)
+    private Task<string> GetLockNameAsync(object message, CancellationToken cancellationToken = default)
     {
         var locks = Locks;
         #region pipelines-call
@@ -62,7 +63,7 @@ public sealed class MessageLocksTests : IAsyncDisposable
     private sealed record Pay(string Name);
 
     [Locked("order:{OrderId}")]
-    private sealed record Wrong(int Id);
+    private sealed record InvalidMessage(int Id);
 
     private sealed record Named(LockName LockName) : ILockedMessage;
 }

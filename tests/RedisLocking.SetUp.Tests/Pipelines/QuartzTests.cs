@@ -21,14 +21,17 @@ public sealed class QuartzTests
         await using var locks = new InMemoryLockProvider();
         var reports = new WrittenReports();
         var application = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
-        RecordingJobFactory early = new(new NightlyReport(locks, reports, application)), late = new(new NightlyReport(locks, reports, application));
-        IScheduler first = await ScheduleAsync(early), second = await ScheduleAsync(late);
+        var early = new RecordingJobFactory(new NightlyReport(locks, reports, application));
+        var late = new RecordingJobFactory(new NightlyReport(locks, reports, application));
+        var first = await ScheduleAsync(early);
+        var second = await ScheduleAsync(late);
         try
         {
             await first.Start();
             await Eventually.BecomesTrueAsync(() => reports.Occurrences.Count >= 2, "the first scheduler has run twice");
             await second.Start();
-            await Eventually.BecomesTrueAsync(() => late.Completed.Intersect(early.Completed).Count() >= 2, "the second scheduler has fired for the same occurrences");
+            await Eventually.BecomesTrueAsync(
+                () => late.Completed.Intersect(early.Completed).Count() >= 2, "the second scheduler has fired for the same occurrences");
         }
         finally
         {

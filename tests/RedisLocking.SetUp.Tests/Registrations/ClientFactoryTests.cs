@@ -15,7 +15,7 @@ public sealed class ClientFactoryTests : IAsyncLifetime
 {
     private readonly Work _work = new();
     private RedisServer _redis = null!;
-    private volatile bool _isMissing = true;
+    private volatile bool _isRedisUnavailable = true;
 
     public async ValueTask InitializeAsync() => _redis = await RedisServer.StartAsync();
 
@@ -34,11 +34,11 @@ public sealed class ClientFactoryTests : IAsyncLifetime
         });
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()), DefaultRequestHeaders = { { "Idempotency-Key", "one" } } };
 
-        (await StatusesAsync()).ShouldBe([HttpStatusCode.OK, HttpStatusCode.InternalServerError, HttpStatusCode.InternalServerError]);
-        _isMissing = false;
-        (await StatusesAsync()).ShouldAllBe(status => status == HttpStatusCode.OK);
+        (await GetStatusesAsync()).ShouldBe([HttpStatusCode.OK, HttpStatusCode.InternalServerError, HttpStatusCode.InternalServerError]);
+        _isRedisUnavailable = false;
+        (await GetStatusesAsync()).ShouldAllBe(status => status == HttpStatusCode.OK);
 
-        async Task<HttpStatusCode[]> StatusesAsync() => [await PostAsync("plain"), await PostAsync("locked"), await PostAsync("idempotent")];
+        async Task<HttpStatusCode[]> GetStatusesAsync() => [await PostAsync("plain"), await PostAsync("locked"), await PostAsync("idempotent")];
 
         async Task<HttpStatusCode> PostAsync(string path) => (await http.PostAsync(path, content: null)).StatusCode;
     }
@@ -48,7 +48,7 @@ public sealed class ClientFactoryTests : IAsyncLifetime
     {
         await using var app = await StartAsync(services => services.AddRedisLocking(Connect).AddCronJob<Work>("report", "* * * * * *"));
 
-        _isMissing = false;
+        _isRedisUnavailable = false;
         await _work.HasRun.WithTestTimeout();
     }
 
@@ -58,7 +58,7 @@ public sealed class ClientFactoryTests : IAsyncLifetime
         await using var app = await StartAsync(
             services => services.AddKeyedRedisLocking("own", Connect).AddLeaderElectedService<Work>("leader", options => options.ProviderKey = "own"));
 
-        _isMissing = false;
+        _isRedisUnavailable = false;
         await _work.HasRun.WithTestTimeout();
     }
 
@@ -84,7 +84,7 @@ public sealed class ClientFactoryTests : IAsyncLifetime
     [Fact]
     public async Task Startup_fails_for_an_invalid_job_if_the_client_is_already_connected()
     {
-        _isMissing = false;
+        _isRedisUnavailable = false;
 
         await Should.ThrowAsync<ArgumentException>(() => StartAsync(
             services => services.AddRedisLocking(Connect, options => options.RestartHoldOff = TimeSpan.FromMinutes(1))
@@ -102,7 +102,7 @@ public sealed class ClientFactoryTests : IAsyncLifetime
     }
 
     private IConnectionMultiplexer Connect(IServiceProvider services) =>
-        _isMissing ? throw new IOException("Redis is missing.") : ConnectionMultiplexer.Connect(_redis.ConnectionString);
+        _isRedisUnavailable ? throw new IOException("Redis is unavailable.") : ConnectionMultiplexer.Connect(_redis.ConnectionString);
 
     private async Task<WebApplication> StartAsync(Action<IServiceCollection> add, Action<WebApplication>? map = null)
     {
@@ -130,8 +130,14 @@ public sealed class ClientFactoryTests : IAsyncLifetime
 
         public Task HasRun => _hasRun.Task;
 
-        public Task RunAsync(JobRun run, CancellationToken cancellationToken) => Task.FromResult(_hasRun.TrySetResult());
+        public Task RunAsync(JobRun run, CancellationToken cancellationToken) => RecordRunAsync();
 
-        public Task ExecuteAsync(ILeadership leadership, CancellationToken cancellationToken) => Task.FromResult(_hasRun.TrySetResult());
+        public Task ExecuteAsync(ILeadership leadership, CancellationToken cancellationToken) => RecordRunAsync();
+
+        private Task RecordRunAsync()
+        {
+            _hasRun.TrySetResult();
+            return Task.CompletedTask;
+        }
     }
 }

@@ -7,13 +7,13 @@ namespace RedisLocking.SetUp.Tests.Registrations;
 [Tier.Redis]
 public sealed class LeaseTtlTests
 {
-    private static readonly TimeSpan Short = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ShortTtl = TimeSpan.FromSeconds(20);
 
     [Theory]
     [InlineData("redis")]
     [InlineData("memory")]
     [InlineData("test")]
-    public async Task Lease_reports_its_TTL_and_a_joint_lease_reports_the_shortest(string provider)
+    public async Task Lease_reports_its_TTL_and_a_multi_lock_lease_reports_the_shortest(string provider)
     {
         await using var redis = provider == "redis" ? await RedisServer.StartAsync() : null;
         var services = new ServiceCollection();
@@ -26,8 +26,8 @@ public sealed class LeaseTtlTests
         await using var root = services.BuildServiceProvider();
         var locks = root.GetRequiredService<ILockProvider>();
 
-        await using var lease = await locks.AllOf(locks.Mutex("a"), locks.Mutex("b", new LeaseOptions { Ttl = Short })).AcquireAsync(TimeSpan.Zero);
+        await using var lease = await locks.AllOf(locks.Mutex("a"), locks.Mutex("b", new LeaseOptions { Ttl = ShortTtl })).AcquireAsync(TimeSpan.Zero);
 
-        (lease.Parts[0].Ttl, lease.Parts[1].Ttl, lease.Ttl).ShouldBe((LeaseOptions.DefaultTtl, Short, Short));
+        (lease.Parts[0].Ttl, lease.Parts[1].Ttl, lease.Ttl).ShouldBe((LeaseOptions.DefaultTtl, ShortTtl, ShortTtl));
     }
 }

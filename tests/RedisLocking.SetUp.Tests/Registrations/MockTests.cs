@@ -16,54 +16,56 @@ public sealed class MockTests
 
     [Theory]
     [MemberData(nameof(Doubles))]
-    public async Task Work_runs_under_the_lease_that_either_mocked_method_returns(string library, bool inTry, int wait)
+    public async Task Work_runs_under_the_lease_that_either_mocked_method_returns(string library, bool mocksTryAcquire, int waitMilliseconds)
     {
-        var available = inTry ? WithTry(library, _lease) : WithAcquire(library, () => new(_lease));
+        var available = mocksTryAcquire ? MockTryAcquire(library, _lease) : MockAcquire(library, () => new(_lease));
 
-        (await RunAsync(available, wait)).ShouldBeSameAs(_lease);
+        (await RunAsync(available, waitMilliseconds)).ShouldBeSameAs(_lease);
     }
 
     [Theory]
     [MemberData(nameof(Doubles))]
-    public Task Failure_to_acquire_in_either_mocked_method_is_a_conflict(string library, bool inTry, int wait)
+    public Task Failure_to_acquire_in_either_mocked_method_is_a_conflict(string library, bool mocksTryAcquire, int waitMilliseconds)
     {
-        var conflicting = inTry ? WithTry(library, null) : WithAcquire(library, () => throw new LockConflictException("a", TimeSpan.Zero));
+        var conflicting = mocksTryAcquire
+            ? MockTryAcquire(library, lease: null)
+            : MockAcquire(library, () => throw new LockConflictException("a", TimeSpan.Zero));
 
-        return Should.ThrowAsync<LockConflictException>(() => RunAsync(conflicting, wait));
+        return Should.ThrowAsync<LockConflictException>(() => RunAsync(conflicting, waitMilliseconds));
     }
 
     [Theory]
     [InlineData(0)]
     [InlineData(100)]
-    public async Task Work_runs_if_the_unconfigured_method_returns_a_dummy_lease(int wait)
+    public async Task Work_runs_if_the_unconfigured_method_returns_a_dummy_lease(int waitMilliseconds)
     {
-        (await RunAsync(WithTry("FakeItEasy", _lease), wait)).ShouldNotBeNull();
-        (await RunAsync(WithAcquire("FakeItEasy", () => new(_lease)), wait)).ShouldNotBeNull();
+        (await RunAsync(MockTryAcquire("FakeItEasy", _lease), waitMilliseconds)).ShouldNotBeNull();
+        (await RunAsync(MockAcquire("FakeItEasy", () => new(_lease)), waitMilliseconds)).ShouldNotBeNull();
     }
 
     [Fact]
     public Task Dummy_lease_does_not_override_a_mocked_conflict() =>
-        Should.ThrowAsync<LockConflictException>(() => RunAsync(WithTry("FakeItEasy", null), wait: 0));
+        Should.ThrowAsync<LockConflictException>(() => RunAsync(MockTryAcquire("FakeItEasy", lease: null), waitMilliseconds: 0));
 
-    private static async Task<ILockLease?> RunAsync(IDistributedLock mock, int wait)
+    private static async Task<ILockLease?> RunAsync(IDistributedLock mock, int waitMilliseconds)
     {
         var locks = Substitute.For<ILockProvider>();
         locks.Mutex(default!, default).ReturnsForAnyArgs(mock);
         await using var services = new ServiceCollection().AddInMemoryLocking().AddSingleton(locks)
-            .Configure<LockPolicies>(policies => policies.Default = new LockPolicy { Wait = TimeSpan.FromMilliseconds(wait) })
+            .Configure<LockPolicies>(policies => policies.Default = new LockPolicy { Wait = TimeSpan.FromMilliseconds(waitMilliseconds) })
             .BuildServiceProvider();
         return await services.GetRequiredService<IMessageLocks>().RunAsync(new Pay(), _ => Task.FromResult(new LockLeaseAccessor().Lease));
     }
 
 #pragma warning disable CA2012 // Calls that configure a mock aren't awaited.
-    private static IDistributedLock WithTry(string library, ILockLease? lease) => Create(
+    private static IDistributedLock MockTryAcquire(string library, ILockLease? lease) => Create(
         library,
         substitute => substitute.TryAcquireAsync(TimeSpan.Zero).ReturnsForAnyArgs(lease),
         mock => mock.Setup(target => target.TryAcquireAsync(It.IsAny<TimeSpan>(), It.IsAny<CancellationToken>())).ReturnsAsync(lease),
         fake => A.CallTo(() => fake.TryAcquireAsync(A<TimeSpan>._, A<CancellationToken>._)).Returns(new ValueTask<ILockLease?>(lease)),
         new HandWrittenLock(() => new(lease), () => throw new NotImplementedException()));
 
-    private static IDistributedLock WithAcquire(string library, Func<ValueTask<ILockLease>> acquire) => Create(
+    private static IDistributedLock MockAcquire(string library, Func<ValueTask<ILockLease>> acquire) => Create(
         library,
         substitute => substitute.AcquireAsync(TimeSpan.Zero).ReturnsForAnyArgs(_ => acquire()),
         mock => mock.Setup(target => target.AcquireAsync(It.IsAny<TimeSpan>(), It.IsAny<CancellationToken>())).Returns(acquire),
