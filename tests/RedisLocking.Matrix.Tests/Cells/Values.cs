@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RedisLocking.Matrix.Tests.Cells;
 
-/// <summary>Defines the values that requests contain, and their spelling in a lock name according to docs/locked.md.</summary>
+/// <summary>Defines the values that requests contain, and their documented spelling in a lock name.</summary>
 internal static class Values
 {
     private const string Id = "5f0c1a52-3f0e-4f6b-9d8e-0a4b3a3a7c11";
