@@ -52,9 +52,12 @@ public sealed class HandleTextTests
     }
 
     [Fact]
-    public void LeaseId_depends_on_MinHold() =>
-        new[] { Grant, Grant with { MinHold = TimeSpan.FromMinutes(1) }, Grant with { MinHold = TimeSpan.FromMinutes(2) } }.Select(grant => grant.LeaseId)
-            .ShouldBeUnique();
+    public void LeaseId_depends_on_MinHold()
+    {
+        DetachedGrant[] grants = [Grant, Grant with { MinHold = TimeSpan.FromMinutes(1) }, Grant with { MinHold = TimeSpan.FromMinutes(2) }];
+
+        grants.Select(grant => grant.LeaseId).ShouldBeUnique();
+    }
 
     [Fact]
     public void Handle_with_the_maximum_number_of_locks_preserves_their_order()
@@ -82,8 +85,12 @@ public sealed class HandleTextTests
     {
         var text = HandleText.Write([Grant]).Value;
 
-        for (var index = 0; index < text.Length - 1; index++) // The last character can contain unused bits.
-            AssertRejected(text[..index] + (text[index] == 'A' ? 'B' : 'A') + text[(index + 1)..]);
+        // Skip the last character, which can contain unused bits.
+        for (var index = 0; index < text.Length - 1; index++)
+        {
+            var replacement = text[index] == 'A' ? 'B' : 'A';
+            AssertRejected(text[..index] + replacement + text[(index + 1)..]);
+        }
     }
 
     [Theory]

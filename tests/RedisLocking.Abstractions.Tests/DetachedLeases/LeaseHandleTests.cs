@@ -56,17 +56,17 @@ public sealed class LeaseHandleTests
     [Fact]
     public void Handle_is_serialized_as_a_JSON_string()
     {
-        var json = JsonSerializer.Serialize(new Opened(new LeaseHandle("ab-_9")));
+        var json = JsonSerializer.Serialize(new HandleDocument(new LeaseHandle("ab-_9")));
 
         json.ShouldBe("""{"Handle":"ab-_9"}""");
-        JsonSerializer.Deserialize<Opened>(json).ShouldBe(new Opened(new LeaseHandle("ab-_9")));
+        JsonSerializer.Deserialize<HandleDocument>(json).ShouldBe(new HandleDocument(new LeaseHandle("ab-_9")));
     }
 
     [Theory]
     [InlineData("""{"Handle":"a b"}""")]
     [InlineData("""{"Handle":""}""")]
     [InlineData("""{"Handle":7}""")]
-    public void Deserializing_an_invalid_handle_throws(string json) => Should.Throw<JsonException>(() => JsonSerializer.Deserialize<Opened>(json));
+    public void Deserializing_an_invalid_handle_throws(string json) => Should.Throw<JsonException>(() => JsonSerializer.Deserialize<HandleDocument>(json));
 
-    private sealed record Opened(LeaseHandle Handle);
+    private sealed record HandleDocument(LeaseHandle Handle);
 }

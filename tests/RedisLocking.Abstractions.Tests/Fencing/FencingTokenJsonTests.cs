@@ -14,22 +14,22 @@ public sealed class FencingTokenJsonTests
     [InlineData(long.MaxValue)]
     public void Fencing_token_round_trips_through_JSON(long value)
     {
-        var write = new Write(new FencingToken(value), "paid");
+        var write = new FencedWrite(new FencingToken(value), "paid");
 
         var json = JsonSerializer.Serialize(write);
 
         json.ShouldBe($$"""{"Token":{{value}},"State":"paid"}""");
-        JsonSerializer.Deserialize<Write>(json).ShouldBe(write);
+        JsonSerializer.Deserialize<FencedWrite>(json).ShouldBe(write);
     }
 
     [Fact]
     public void Fencing_token_is_deserialized_from_a_string_of_digits() =>
-        JsonSerializer.Deserialize<Write>("""{"Token":"42","State":"paid"}""").ShouldBe(new Write(new FencingToken(42), "paid"));
+        JsonSerializer.Deserialize<FencedWrite>("""{"Token":"42","State":"paid"}""").ShouldBe(new FencedWrite(new FencingToken(42), "paid"));
 
     [Fact]
     public void Missing_fencing_token_is_deserialized_as_default_or_null()
     {
-        JsonSerializer.Deserialize<Write>("""{"State":"paid"}""").ShouldBe(new Write(default, "paid"));
+        JsonSerializer.Deserialize<FencedWrite>("""{"State":"paid"}""").ShouldBe(new FencedWrite(default, "paid"));
         JsonSerializer.Deserialize<FencingToken?>("null").ShouldBeNull();
     }
 
@@ -49,8 +49,8 @@ public sealed class FencingTokenJsonTests
     public void Deserializing_an_invalid_fencing_token_throws(string json)
     {
         Should.Throw<JsonException>(() => JsonSerializer.Deserialize<FencingToken>(json));
-        Should.Throw<JsonException>(() => JsonSerializer.Deserialize<Write>($$"""{"Token":{{json}}}"""));
+        Should.Throw<JsonException>(() => JsonSerializer.Deserialize<FencedWrite>($$"""{"Token":{{json}}}"""));
     }
 
-    private sealed record Write(FencingToken Token, string State);
+    private sealed record FencedWrite(FencingToken Token, string State);
 }

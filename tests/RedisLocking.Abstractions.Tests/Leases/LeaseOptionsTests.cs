@@ -17,7 +17,7 @@ public sealed class LeaseOptionsTests
     [InlineData("00:00:00.1")]
     [InlineData("00:00:30")]
     [InlineData("1.00:00:00")]
-    public void Ttl_WithinItsLimits_IsAccepted(string ttl) => new LeaseOptions { Ttl = Parse(ttl) }.Ttl.ShouldBe(Parse(ttl));
+    public void Ttl_within_its_limits_is_accepted(string ttl) => new LeaseOptions { Ttl = Parse(ttl) }.Ttl.ShouldBe(Parse(ttl));
 
     [Theory]
     [InlineData("00:00:00.0999999")]
@@ -25,7 +25,7 @@ public sealed class LeaseOptionsTests
     [InlineData("00:00:00")]
     [InlineData("-00:00:01")]
     [InlineData("-00:00:00.001")]
-    public void Ttl_OutsideItsLimits_ThrowsWithTheNameAndTheLimits(string ttl)
+    public void Ttl_outside_its_limits_is_rejected_with_the_name_and_the_limits(string ttl)
     {
         var exception = Should.Throw<ArgumentOutOfRangeException>(() => new LeaseOptions { Ttl = Parse(ttl) });
 
@@ -37,13 +37,14 @@ public sealed class LeaseOptionsTests
     [Theory]
     [InlineData("00:00:00.1")]
     [InlineData("365.00:00:00")]
-    public void MaxHold_AtLeast100Milliseconds_IsAccepted(string maxHold) => new LeaseOptions { MaxHold = Parse(maxHold) }.MaxHold.ShouldBe(Parse(maxHold));
+    public void MaxHold_of_at_least_100_milliseconds_is_accepted(string maxHold) =>
+        new LeaseOptions { MaxHold = Parse(maxHold) }.MaxHold.ShouldBe(Parse(maxHold));
 
     [Theory]
     [InlineData("00:00:00.0999999")]
     [InlineData("00:00:00")]
     [InlineData("-00:00:00.001")]
-    public void MaxHold_Below100Milliseconds_ThrowsWithTheNameAndTheLimit(string maxHold)
+    public void MaxHold_below_100_milliseconds_is_rejected_with_the_name_and_the_limit(string maxHold)
     {
         var exception = Should.Throw<ArgumentOutOfRangeException>(() => new LeaseOptions { MaxHold = Parse(maxHold) });
 

@@ -6,8 +6,8 @@ namespace RedisLocking.Abstractions.Tests.Leases;
 public sealed class LockLeaseAccessorTests
 {
     private readonly LockLeaseAccessor _accessor = new();
-    private readonly ILockLease _outer = Lease("order:1");
-    private readonly ILockLease _inner = Lease("stock:7");
+    private readonly ILockLease _outer = CreateLease("order:1");
+    private readonly ILockLease _inner = CreateLease("stock:7");
 
     [Fact]
     public void Accessor_has_no_lease_outside_a_scope()
@@ -41,12 +41,12 @@ public sealed class LockLeaseAccessorTests
     }
 
     [Fact]
-    public void Find_returns_the_individual_lease_for_each_part_of_a_joint_lease()
+    public void Find_returns_the_individual_lease_for_each_part_of_a_multi_lock_lease()
     {
-        var joint = Lease("order:1");
-        using var entered = _accessor.Enter(joint, _outer, _inner);
+        var multiLockLease = CreateLease("order:1");
+        using var entered = _accessor.Enter(multiLockLease, _outer, _inner);
 
-        _accessor.Lease.ShouldBeSameAs(joint);
+        _accessor.Lease.ShouldBeSameAs(multiLockLease);
         _accessor.Find("order:1").ShouldBeSameAs(_outer);
         _accessor.Find("stock:7").ShouldBeSameAs(_inner);
     }
@@ -123,7 +123,7 @@ public sealed class LockLeaseAccessorTests
         _accessor.Lease.ShouldBeSameAs(_outer);
     }
 
-    private static ILockLease Lease(LockName name)
+    private static ILockLease CreateLease(LockName name)
     {
         var lease = Substitute.For<ILockLease>();
         lease.Name.Returns(name);

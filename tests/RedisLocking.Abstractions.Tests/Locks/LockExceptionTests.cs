@@ -33,10 +33,10 @@ public sealed class LockExceptionTests
     {
         var cause = new TimeoutException();
 
-        var unavailable = new LockUnavailableException(Name, "Nobody answered.", cause);
+        var unavailable = new LockUnavailableException(Name, "Redis did not reply.", cause);
 
         unavailable.ShouldBeAssignableTo<LockException>()!.Name.ShouldBe(Name);
-        unavailable.Message.ShouldBe("Nobody answered.");
+        unavailable.Message.ShouldBe("Redis did not reply.");
         unavailable.InnerException.ShouldBeSameAs(cause);
     }
 

@@ -5,7 +5,7 @@ using NSubstitute.ExceptionExtensions;
 namespace RedisLocking.Abstractions.Tests.Locks;
 
 /// <summary>Uses mocks to test the convenience methods: which calls they make on a lock and its lease, and how they handle each result.</summary>
-[SuppressMessage("Reliability", "CA2012", Justification = "A call to a double that sets up or asserts another call has no value task to await.")]
+[SuppressMessage("Reliability", "CA2012", Justification = "A call that configures or verifies a mock has no value task to await.")]
 [Tier.Unit]
 public sealed class RunAsyncTests : IDisposable
 {
@@ -28,7 +28,7 @@ public sealed class RunAsyncTests : IDisposable
     public void Dispose() => _lost.Dispose();
 
     [Fact]
-    public async Task TryAcquireAsync_WithoutWait_MakesOneAttempt()
+    public async Task TryAcquireAsync_without_a_wait_makes_one_attempt()
     {
         using var caller = new CancellationTokenSource();
 
@@ -38,19 +38,25 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_WithoutWait_MakesOneAttemptAndPassesLeaseToBody()
+    public async Task RunAsync_without_a_wait_makes_one_attempt_and_passes_the_lease_to_the_body()
     {
         using var caller = new CancellationTokenSource();
-        ILockLease? given = null;
+        ILockLease? receivedLease = null;
 
-        await _lock.RunAsync((lease, _) => Done(given = lease), caller.Token);
+        await _lock.RunAsync(
+            (lease, _) =>
+            {
+                receivedLease = lease;
+                return Task.CompletedTask;
+            },
+            caller.Token);
 
-        given.ShouldBeSameAs(_lease);
+        receivedLease.ShouldBeSameAs(_lease);
         await _lock.Received(1).AcquireAsync(TimeSpan.Zero, caller.Token);
     }
 
     [Fact]
-    public async Task RunAsync_WithWait_UsesThatWait()
+    public async Task RunAsync_acquires_the_lock_with_the_specified_wait()
     {
         await _lock.RunAsync(TimeSpan.FromSeconds(5), (_, _) => Task.CompletedTask);
 
@@ -58,7 +64,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_BodyCompletes_ChecksLeaseThenReleasesAndDisposes()
+    public async Task RunAsync_checks_releases_and_disposes_the_lease_after_the_body_completes()
     {
         await _lock.RunAsync((_, _) => Task.CompletedTask);
 
@@ -71,7 +77,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_Conflict_PassesThroughAndTheBodyDoesNotRun()
+    public async Task RunAsync_propagates_a_conflict_without_running_the_body()
     {
         _lock.AcquireAsync(default, default).ThrowsAsyncForAnyArgs(new LockConflictException(Name, TimeSpan.Zero));
 
@@ -79,7 +85,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_Unavailable_PassesThroughAndTheBodyDoesNotRun()
+    public async Task RunAsync_propagates_an_outage_without_running_the_body()
     {
         _lock.AcquireAsync(default, default).ThrowsAsyncForAnyArgs(new LockUnavailableException(Name, "down"));
 
@@ -87,28 +93,29 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_BodyThrows_PassesThroughAndDisposesTheLease()
+    public async Task RunAsync_propagates_an_exception_from_the_body_and_disposes_the_lease()
     {
-        var thrown = await Should.ThrowAsync<InvalidOperationException>(() => _lock.RunAsync((_, _) => throw new InvalidOperationException("of the body")));
+        var thrown = await Should.ThrowAsync<InvalidOperationException>(
+            () => _lock.RunAsync((_, _) => throw new InvalidOperationException("The body failed.")));
 
-        thrown.Message.ShouldBe("of the body");
+        thrown.Message.ShouldBe("The body failed.");
         await _lease.Received(1).DisposeAsync();
     }
 
     [Fact]
-    public async Task RunAsync_BodyThrowsAfterLoss_PropagatesBodyException()
+    public async Task RunAsync_propagates_an_exception_from_the_body_even_if_the_lease_is_lost()
     {
         await Should.ThrowAsync<InvalidOperationException>(() => _lock.RunAsync(async (_, _) =>
         {
             await _lost.CancelAsync();
-            throw new InvalidOperationException("of the body");
+            throw new InvalidOperationException("The body failed.");
         }));
 
         await _lease.Received(1).DisposeAsync();
     }
 
     [Fact]
-    public async Task RunAsync_LeaseLost_CancelsTheBodyAndThrowsLost()
+    public async Task RunAsync_cancels_the_body_and_throws_when_the_lease_is_lost()
     {
         var loss = await Should.ThrowAsync<LockLostException>(() => _lock.RunAsync(async (_, cancellationToken) =>
         {
@@ -123,7 +130,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_CallerCancels_CancelsBodyWithoutReportingLoss()
+    public async Task RunAsync_cancels_the_body_without_reporting_a_loss_when_the_caller_cancels()
     {
         using var caller = new CancellationTokenSource();
 
@@ -139,11 +146,11 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_BodyCancelsWithoutLoss_PropagatesCancellation() =>
+    public async Task RunAsync_propagates_a_cancellation_from_the_body_if_the_lease_is_not_lost() =>
         await Should.ThrowAsync<OperationCanceledException>(() => _lock.RunAsync((_, _) => throw new OperationCanceledException()));
 
     [Fact]
-    public async Task RunAsync_LeaseExpired_ThrowsLockLostWithoutCallingRelease()
+    public async Task RunAsync_throws_without_calling_ReleaseAsync_if_the_lease_has_expired()
     {
         _lease.When(lease => lease.ThrowIfLost()).Throw(new LockLostException(Name, "late"));
 
@@ -154,7 +161,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_ReleaseReturnsFalse_ThrowsLockLost()
+    public async Task RunAsync_reports_a_loss_if_the_release_returns_false()
     {
         _lease.ReleaseAsync().Returns(new ValueTask<bool>(false));
 
@@ -165,7 +172,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task RunAsync_ReleaseUnavailable_DoesNotThrow()
+    public async Task RunAsync_succeeds_if_the_store_is_unavailable_for_the_release()
     {
         _lease.ReleaseAsync().Returns(ValueTask.FromException<bool>(new LockUnavailableException(Name, "down")));
 
@@ -175,11 +182,17 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task TryRunAsync_Acquired_RunsBodyAndReturnsTrue()
+    public async Task TryRunAsync_runs_the_body_and_returns_true_if_it_acquires_the_lock()
     {
         var ran = false;
 
-        (await _lock.TryRunAsync((_, _) => Done(ran = true))).ShouldBeTrue();
+        var acquired = await _lock.TryRunAsync((_, _) =>
+        {
+            ran = true;
+            return Task.CompletedTask;
+        });
+
+        acquired.ShouldBeTrue();
 
         ran.ShouldBeTrue();
         await _lock.Received(1).TryAcquireAsync(TimeSpan.Zero, CancellationToken.None);
@@ -187,7 +200,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task TryRunAsync_LockBusy_ReturnsFalseWithoutRunningBody()
+    public async Task TryRunAsync_returns_false_without_running_the_body_if_the_lock_is_busy()
     {
         _lock.TryAcquireAsync(default, default).ReturnsForAnyArgs(default(ValueTask<ILockLease?>));
 
@@ -195,7 +208,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task TryRunAsync_ReleaseReturnsFalse_ThrowsLockLost()
+    public async Task TryRunAsync_reports_a_loss_if_the_release_returns_false()
     {
         _lease.ReleaseAsync().Returns(new ValueTask<bool>(false));
 
@@ -203,7 +216,7 @@ public sealed class RunAsyncTests : IDisposable
     }
 
     [Fact]
-    public async Task ExtensionMethods_NullArgument_ThrowWithParameterName()
+    public async Task Lock_extension_methods_reject_null_arguments_with_the_parameter_name()
     {
         IDistributedLock none = null!;
         Func<ILockLease, CancellationToken, Task> body = (_, _) => Task.CompletedTask;
@@ -215,6 +228,4 @@ public sealed class RunAsyncTests : IDisposable
         (await Should.ThrowAsync<ArgumentNullException>(() => _lock.TryRunAsync(null!))).ParamName.ShouldBe("body");
         await _lock.DidNotReceiveWithAnyArgs().AcquireAsync(default, default);
     }
-
-    private static Task Done(object? _) => Task.CompletedTask;
 }

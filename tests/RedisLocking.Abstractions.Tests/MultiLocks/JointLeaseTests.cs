@@ -9,15 +9,15 @@ public sealed class JointLeaseTests : IDisposable
 {
     private readonly CancellationTokenSource _lostA = new();
     private readonly CancellationTokenSource _lostB = new();
-    private readonly ILockLease _a;
-    private readonly ILockLease _b;
-    private readonly JointLease _joint;
+    private readonly ILockLease _partA;
+    private readonly ILockLease _partB;
+    private readonly JointLease _lease;
 
     public JointLeaseTests()
     {
-        _a = Lease("a", _lostA.Token);
-        _b = Lease("b", _lostB.Token);
-        _joint = new JointLease([_a, _b]);
+        _partA = CreateLease("a", _lostA.Token);
+        _partB = CreateLease("b", _lostB.Token);
+        _lease = new JointLease([_partA, _partB]);
     }
 
     public void Dispose()
@@ -27,70 +27,70 @@ public sealed class JointLeaseTests : IDisposable
     }
 
     [Fact]
-    public async Task Joint_lease_is_lost_when_any_part_is_lost()
+    public async Task Multi_lock_lease_is_lost_when_any_part_is_lost()
     {
-        var lost = _joint.Lost;
+        var lost = _lease.Lost;
         lost.IsCancellationRequested.ShouldBeFalse();
 
         await _lostB.CancelAsync();
 
         lost.IsCancellationRequested.ShouldBeTrue();
-        _joint.Lost.ShouldBe(lost);
+        _lease.Lost.ShouldBe(lost);
     }
 
     [Fact]
-    public async Task Joint_lease_is_lost_if_a_part_was_lost_before_Lost_is_first_read()
+    public async Task Multi_lock_lease_is_lost_if_a_part_was_lost_before_Lost_is_first_read()
     {
         await _lostA.CancelAsync();
 
-        _joint.Lost.IsCancellationRequested.ShouldBeTrue();
+        _lease.Lost.IsCancellationRequested.ShouldBeTrue();
     }
 
     [Fact]
-    public void ThrowIfLost_AnyPartLost_Throws()
+    public void Multi_lock_lease_throws_from_ThrowIfLost_if_any_part_is_lost()
     {
-        _joint.ThrowIfLost();
-        _b.When(lease => lease.ThrowIfLost()).Throw(new LockLostException("b", "lost"));
+        _lease.ThrowIfLost();
+        _partB.When(lease => lease.ThrowIfLost()).Throw(new LockLostException("b", "lost"));
 
-        Should.Throw<LockLostException>(_joint.ThrowIfLost).Name.ShouldBe("b");
+        Should.Throw<LockLostException>(_lease.ThrowIfLost).Name.ShouldBe("b");
     }
 
     [Theory]
     [InlineData(true, true, true)]
     [InlineData(true, false, false)]
     [InlineData(false, true, false)]
-    public async Task Joint_release_returns_true_only_if_all_parts_were_still_held(bool a, bool b, bool all)
+    public async Task Multi_lock_release_returns_true_only_if_all_parts_were_still_held(bool isHeldA, bool isHeldB, bool expected)
     {
-        _a.ReleaseAsync().Returns(a);
-        _b.ReleaseAsync().Returns(b);
+        _partA.ReleaseAsync().Returns(isHeldA);
+        _partB.ReleaseAsync().Returns(isHeldB);
 
-        (await _joint.ReleaseAsync()).ShouldBe(all);
+        (await _lease.ReleaseAsync()).ShouldBe(expected);
     }
 
     [Fact]
-    public async Task Joint_release_releases_the_other_parts_and_throws_if_one_is_unavailable()
+    public async Task Multi_lock_release_releases_the_other_parts_and_throws_if_one_is_unavailable()
     {
-        _b.ReleaseAsync().ThrowsAsync(new LockUnavailableException("b", "down"));
+        _partB.ReleaseAsync().ThrowsAsync(new LockUnavailableException("b", "down"));
 
-        await Should.ThrowAsync<LockUnavailableException>(async () => await _joint.ReleaseAsync());
+        await Should.ThrowAsync<LockUnavailableException>(async () => await _lease.ReleaseAsync());
 
-        await _a.Received(1).ReleaseAsync();
+        await _partA.Received(1).ReleaseAsync();
     }
 
     [Fact]
-    public async Task Joint_lease_disposal_does_not_throw_if_a_part_is_unavailable()
+    public async Task Multi_lock_lease_disposal_does_not_throw_if_a_part_is_unavailable()
     {
-        _a.ReleaseAsync().ThrowsAsync(new LockUnavailableException("a", "down"));
+        _partA.ReleaseAsync().ThrowsAsync(new LockUnavailableException("a", "down"));
 
-        await _joint.DisposeAsync();
+        await _lease.DisposeAsync();
 
-        await _b.Received(1).ReleaseAsync();
+        await _partB.Received(1).ReleaseAsync();
     }
 
     [Fact]
-    public void Joint_lease_exposes_its_parts_in_order() => ((ILockLease)_joint).Parts.ShouldBe([_a, _b]);
+    public void Multi_lock_lease_exposes_its_parts_in_order() => ((ILockLease)_lease).Parts.ShouldBe([_partA, _partB]);
 
-    private static ILockLease Lease(LockName name, CancellationToken lost)
+    private static ILockLease CreateLease(LockName name, CancellationToken lost)
     {
         var lease = Substitute.For<ILockLease>();
         lease.Name.Returns(name);

@@ -16,13 +16,13 @@ public sealed class NameOrderTests
         var random = new Random(seed);
         for (var round = 0; round < 20_000; round++)
         {
-            var left = Name();
-            var right = Name();
-            var bytes = Encoding.UTF8.GetBytes(left).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(right));
+            var left = CreateRandomName();
+            var right = CreateRandomName();
+            var byteOrder = Encoding.UTF8.GetBytes(left).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(right));
 
-            Math.Sign(NameOrder.Compare(left, right)).ShouldBe(Math.Sign(bytes), $"'{left}' and '{right}'");
+            Math.Sign(NameOrder.Compare(left, right)).ShouldBe(Math.Sign(byteOrder), $"'{left}' and '{right}'");
         }
 
-        string Name() => string.Concat(random.GetItems(Alphabet, random.Next(4)));
+        string CreateRandomName() => string.Concat(random.GetItems(Alphabet, random.Next(4)));
     }
 }

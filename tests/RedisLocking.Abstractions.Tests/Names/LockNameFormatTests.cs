@@ -8,7 +8,7 @@ public sealed class LockNameFormatTests
     private static readonly string[] Alphabet = [":", "/", "|", ",", ";", "=", "&", "#", "?", "%", "{", "}", "a", "b", "3A", " ", "\n", "🔒", "", "%3A"];
 
     [Fact]
-    public void Format_PlainValues_StayReadable() => LockName.Format($"transfer:{"alice"}:{42}").Value.ShouldBe("transfer:alice:42");
+    public void Format_leaves_plain_values_readable() => LockName.Format($"transfer:{"alice"}:{42}").Value.ShouldBe("transfer:alice:42");
 
     [Theory]
     [InlineData("x:y", "x%3Ay")]
@@ -19,14 +19,14 @@ public sealed class LockNameFormatTests
     [InlineData("%3A", "%253A")]
     [InlineData("é 🔒\n", "é 🔒\n")]
     [InlineData("", "")]
-    public void Format_SpecialCharactersOfAValue_AreEscaped(string value, string escaped) =>
+    public void Format_escapes_special_characters_in_a_value(string value, string escaped) =>
         LockName.Format($"a:{value}").Value.ShouldBe("a:" + escaped);
 
     [Fact]
-    public void Format_LiteralParts_AreNotEscaped() => LockName.Format($"{{%}}:/{1}?{2}").Value.ShouldBe("{%}:/1?2");
+    public void Format_does_not_escape_literal_parts() => LockName.Format($"{{%}}:/{1}?{2}").Value.ShouldBe("{%}:/1?2");
 
     [Fact]
-    public void Format_SeparatorsInValues_ProduceDistinctNames()
+    public void Format_produces_distinct_names_for_values_that_contain_separators()
     {
         var first = LockName.Format($"{"x:y"}:{"z"}");
         var second = LockName.Format($"{"x"}:{"y:z"}");
@@ -35,7 +35,7 @@ public sealed class LockNameFormatTests
     }
 
     [Fact]
-    public void Format_Numbers_AreInvariant()
+    public void Format_writes_numbers_in_the_invariant_culture()
     {
         var before = CultureInfo.CurrentCulture;
         try
@@ -50,10 +50,10 @@ public sealed class LockNameFormatTests
     }
 
     [Fact]
-    public void Format_FormatString_IsApplied() => LockName.Format($"a:{255:X4}").Value.ShouldBe("a:00FF");
+    public void Format_applies_a_format_string() => LockName.Format($"a:{255:X4}").Value.ShouldBe("a:00FF");
 
     [Fact]
-    public void Format_TokenAndGuid_AreWritten()
+    public void Format_accepts_a_GUID_and_a_fencing_token()
     {
         var id = Guid.NewGuid();
 
@@ -61,7 +61,7 @@ public sealed class LockNameFormatTests
     }
 
     [Fact]
-    public void Format_NullValue_ThrowsWithPrecedingText()
+    public void Format_rejects_a_null_value_and_reports_the_preceding_text()
     {
         string? missing = null;
 
@@ -71,11 +71,15 @@ public sealed class LockNameFormatTests
     [Theory]
     [InlineData(":")]
     [InlineData("?")]
-    public void Format_TwoValuesWithASeparatorBetween_AreAccepted(string separator) =>
-        (separator == ":" ? LockName.Format($"{1}:{2}") : LockName.Format($"{1} ? {2}")).Value.ShouldStartWith("1");
+    public void Format_accepts_two_values_with_a_separator_between_them(string separator)
+    {
+        var name = separator == ":" ? LockName.Format($"{1}:{2}") : LockName.Format($"{1} ? {2}");
+
+        name.Value.ShouldStartWith("1");
+    }
 
     [Fact]
-    public void Format_TwoValuesWithoutASeparatorBetween_Throws()
+    public void Format_rejects_two_values_without_a_separator_between_them()
     {
         Should.Throw<ArgumentException>(() => LockName.Format($"{1}{2}")).Message.ShouldContain("no separator between them");
         Should.Throw<ArgumentException>(() => LockName.Format($"{1}-{2}")).Message.ShouldContain(": / | , ; = & # ?");
@@ -83,7 +87,7 @@ public sealed class LockNameFormatTests
     }
 
     [Fact]
-    public void Format_EmptyResult_Throws()
+    public void Format_rejects_an_empty_name()
     {
         Should.Throw<ArgumentException>(() => LockName.Format($"")).Message.ShouldContain("must not be empty");
         Should.Throw<ArgumentException>(() => LockName.Format($"{""}")).Message.ShouldContain("must not be empty");
@@ -91,7 +95,7 @@ public sealed class LockNameFormatTests
     }
 
     [Fact]
-    public void Format_TooLongOnceEscaped_Throws() =>
+    public void Format_rejects_a_name_that_is_too_long_after_escaping() =>
         Should.Throw<ArgumentException>(() => LockName.Format($"a:{new string('{', 341)}")).Message.ShouldContain("1025");
 
     [Theory]
@@ -99,13 +103,13 @@ public sealed class LockNameFormatTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(20_250_601)]
-    public void Format_DifferentValues_NeverProduceSameName(int seed)
+    public void Format_never_produces_the_same_name_for_different_values(int seed)
     {
         var random = new Random(seed);
         var valuesByName = new Dictionary<string, (string, string, string)>(StringComparer.Ordinal);
         for (var round = 0; round < 20_000; round++)
         {
-            var values = (Value(), Value(), Value());
+            var values = (CreateRandomValue(), CreateRandomValue(), CreateRandomValue());
             var name = LockName.Format($"n:{values.Item1}:{values.Item2}, {values.Item3}/end").Value;
 
             if (!valuesByName.TryAdd(name, values))
@@ -113,6 +117,6 @@ public sealed class LockNameFormatTests
             name.AsSpan().IndexOfAny('{', '}').ShouldBe(-1);
         }
 
-        string Value() => string.Concat(random.GetItems(Alphabet, random.Next(5)));
+        string CreateRandomValue() => string.Concat(random.GetItems(Alphabet, random.Next(5)));
     }
 }

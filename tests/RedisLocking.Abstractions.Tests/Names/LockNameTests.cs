@@ -14,10 +14,10 @@ public sealed class LockNameTests
     public void Lock_name_preserves_its_text(string text) => new LockName(text).Value.ShouldBe(text);
 
     [Fact]
-    public void Constructor_Null_Throws() => Should.Throw<ArgumentNullException>(() => new LockName(null!)).ParamName.ShouldBe("value");
+    public void Null_lock_name_is_rejected() => Should.Throw<ArgumentNullException>(() => new LockName(null!)).ParamName.ShouldBe("value");
 
     [Fact]
-    public void Constructor_Empty_ThrowsWithTheLimit() =>
+    public void Empty_lock_name_is_rejected_with_the_limits() =>
         Should.Throw<ArgumentException>(() => new LockName("")).Message.ShouldContain("must not be empty. It must be 1 to 1,024 bytes");
 
     [Theory]
@@ -25,7 +25,7 @@ public sealed class LockNameTests
     [InlineData("é", 512)]
     [InlineData("€", 341)]
     [InlineData("🔒", 256)]
-    public void Constructor_UpTo1024Bytes_IsAccepted(string character, int count)
+    public void Lock_name_of_up_to_1024_bytes_is_accepted(string character, int count)
     {
         var text = string.Concat(Enumerable.Repeat(character, count));
 
@@ -37,7 +37,7 @@ public sealed class LockNameTests
     [InlineData("é", 513, 1026)]
     [InlineData("€", 342, 1026)]
     [InlineData("🔒", 257, 1028)]
-    public void Constructor_Over1024Bytes_ThrowsWithTheLimitAndTheSize(string character, int count, int bytes)
+    public void Lock_name_over_1024_bytes_is_rejected_with_the_limit_and_the_size(string character, int count, int bytes)
     {
         var text = string.Concat(Enumerable.Repeat(character, count));
 
@@ -52,11 +52,11 @@ public sealed class LockNameTests
     [InlineData('\uD83D', "", 0)]
     [InlineData('\uDD12', "", 0)]
     [InlineData('\uD83D', "ab", 2)]
-    public void Constructor_UnpairedSurrogate_ThrowsWithIndex(char half, string before, int index) =>
-        Should.Throw<ArgumentException>(() => new LockName(before + half)).Message.ShouldContain($"unpaired surrogate at index {index}");
+    public void Lock_name_with_an_unpaired_surrogate_is_rejected_with_its_index(char surrogate, string prefix, int index) =>
+        Should.Throw<ArgumentException>(() => new LockName(prefix + surrogate)).Message.ShouldContain($"unpaired surrogate at index {index}");
 
     [Fact]
-    public void Constructor_TooLongWithControlCharacters_EscapesThemInMessage()
+    public void Error_for_a_lock_name_that_is_too_long_escapes_control_characters()
     {
         var exception = Should.Throw<ArgumentException>(() => new LockName(new string('\n', 2000)));
 
@@ -66,7 +66,7 @@ public sealed class LockNameTests
     }
 
     [Fact]
-    public void Equals_SameText_IsEqual()
+    public void Lock_names_with_the_same_text_are_equal()
     {
         LockName name = "order:42";
         LockName same = string.Concat("order", ":42");
@@ -112,7 +112,7 @@ public sealed class LockNameTests
     [InlineData("a\u2028b\u2029", "a\\u2028b\\u2029")]
     [InlineData("\u202Egnp.exe", "\\u202Egnp.exe")]
     [InlineData("\u2066x\u2069", "\\u2066x\\u2069")]
-    public void ToString_UnsafeCharacters_AreEscaped(string text, string printed)
+    public void ToString_escapes_unsafe_characters_in_a_lock_name(string text, string printed)
     {
         new LockName(text).ToString().ShouldBe(printed);
         new LockName(text).Value.ShouldBe(text);

@@ -8,7 +8,7 @@ public sealed class LockPoliciesTests
     private readonly LockPolicies _policies = new LockPolicies().Add("patient", Patient).Add("Patient", new LockPolicy());
 
     [Fact]
-    public void Get_Name_IsCaseSensitive()
+    public void Policy_names_are_case_sensitive()
     {
         _policies.Get("patient").ShouldBeSameAs(Patient);
         _policies.Get("Patient").ShouldNotBe(Patient);
@@ -16,7 +16,7 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void Get_NullName_ReturnsDefaultPolicy()
+    public void Get_returns_the_default_policy_for_a_null_name()
     {
         _policies.Get(null).ShouldBe(new LockPolicy());
         _policies.Default = Patient;
@@ -33,7 +33,7 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void Get_UnknownName_ThrowsAndListsRegisteredPolicies()
+    public void Get_rejects_an_unknown_name_and_lists_the_registered_policies()
     {
         Should.Throw<ArgumentException>(() => _policies.Get("PATIENT")).Message
             .ShouldStartWith("There is no lock policy 'PATIENT'. Use one of the registered policies ('Patient', 'patient')");
@@ -41,7 +41,7 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void Add_DuplicateOrEmptyName_Throws()
+    public void Duplicate_name_blank_name_or_null_policy_is_rejected()
     {
         Should.Throw<ArgumentException>(() => _policies.Add("patient", new LockPolicy())).Message.ShouldStartWith("A lock policy 'patient' already exists.");
         Should.Throw<ArgumentException>(() => _policies.Add(" ", new LockPolicy()));
@@ -50,7 +50,7 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void For_Attribute_ReturnsItsNamedPolicy()
+    public void Attribute_resolves_to_the_policy_that_it_specifies()
     {
         _policies.For(new LockedAttribute("a")).ShouldBeSameAs(_policies.Default);
         _policies.For(new LockedAttribute("a") { Policy = "patient" }).ShouldBeSameAs(Patient);
@@ -58,7 +58,7 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void For_AttributeWithWaitOrTtl_OverridesPolicy()
+    public void Wait_and_TTL_of_an_attribute_override_its_policy()
     {
         _policies.For(new LockedAttribute("a") { Policy = "patient", WaitMilliseconds = 0 }).ShouldBe(Patient with { Wait = TimeSpan.Zero });
         _policies.For(new LockedAttribute("a") { Policy = "patient", WaitMilliseconds = -1 }).Wait.ShouldBe(Timeout.InfiniteTimeSpan);
@@ -69,7 +69,7 @@ public sealed class LockPoliciesTests
     [InlineData(-2, 1000, "WaitMilliseconds of [Locked] must be 0 or more, or -1 to wait until the lock is free; it is -2.")]
     [InlineData(0, 99, "TtlMilliseconds of [Locked] must be between 100 (100 ms) and 86,400,000 (24 h); it is 99.")]
     [InlineData(0, 86_400_001, "TtlMilliseconds of [Locked] must be between 100 (100 ms) and 86,400,000 (24 h); it is 86400001.")]
-    public void For_AttributeOutOfRange_ThrowsWithPropertyName(int wait, int ttl, string message)
+    public void Attribute_with_a_wait_or_TTL_out_of_range_is_rejected_with_the_property_name(int wait, int ttl, string message)
     {
         var attribute = new LockedAttribute("a") { WaitMilliseconds = wait, TtlMilliseconds = ttl };
 
@@ -77,7 +77,7 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
-    public void For_AttributeWithMinHold_OverridesPolicy()
+    public void MinHold_of_an_attribute_overrides_its_policy()
     {
         _policies.Add("once", new LockPolicy { MinHold = TimeSpan.FromSeconds(2) });
 
@@ -88,12 +88,12 @@ public sealed class LockPoliciesTests
     [Theory]
     [InlineData(-1)]
     [InlineData(86_400_001)]
-    public void For_MinHoldOutOfRange_ThrowsWithPropertyName(int minHold) =>
+    public void Attribute_with_a_MinHold_out_of_range_is_rejected_with_the_property_name(int minHold) =>
         Should.Throw<ArgumentException>(() => _policies.For(new LockedAttribute("a") { MinHoldMilliseconds = minHold }))
             .Message.ShouldBe($"MinHoldMilliseconds of [Locked] must be between 0 and 86,400,000 (24 h); it is {minHold}.");
 
     [Fact]
-    public void For_AttributeWithModeOrPermits_OverridesPolicy()
+    public void Mode_and_permits_of_an_attribute_override_its_policy()
     {
         _policies.Add("reads", new LockPolicy { Mode = LockMode.Read }).Add("five", new LockPolicy { Permits = 5 });
 
@@ -116,7 +116,7 @@ public sealed class LockPoliciesTests
 
     [Theory]
     [MemberData(nameof(InvalidModesAndPermits), DisableDiscoveryEnumeration = true)]
-    public void For_InvalidModeOrPermits_Throws(LockedAttribute attribute, string message)
+    public void Attribute_with_an_invalid_mode_or_permit_count_is_rejected(LockedAttribute attribute, string message)
     {
         _policies.Add("five", new LockPolicy { Permits = 5 });
 

@@ -4,7 +4,7 @@ namespace RedisLocking.Abstractions.Tests.Policies;
 public sealed class LockPolicyTests
 {
     [Fact]
-    public void Policy_Defaults_MatchDocumentation()
+    public void Policy_defaults_match_the_documentation()
     {
         var policy = new LockPolicy();
 
@@ -20,7 +20,7 @@ public sealed class LockPolicyTests
     }
 
     [Fact]
-    public void Lease_PolicyWithTtlAndMaxHold_ReturnsMatchingOptions()
+    public void Lease_options_of_a_policy_have_its_TTL_and_MaxHold()
     {
         var policy = new LockPolicy { Ttl = TimeSpan.FromSeconds(5), MaxHold = TimeSpan.FromMinutes(1) };
 
@@ -30,7 +30,7 @@ public sealed class LockPolicyTests
     }
 
     [Fact]
-    public void Wait_Infinite_IsAllowed() => new LockPolicy { Wait = Timeout.InfiniteTimeSpan }.Wait.ShouldBe(Timeout.InfiniteTimeSpan);
+    public void Policy_accepts_an_infinite_wait() => new LockPolicy { Wait = Timeout.InfiniteTimeSpan }.Wait.ShouldBe(Timeout.InfiniteTimeSpan);
 
     public static TheoryData<string, Action> OutOfRange => new()
     {
@@ -47,11 +47,11 @@ public sealed class LockPolicyTests
 
     [Theory]
     [MemberData(nameof(OutOfRange), DisableDiscoveryEnumeration = true)]
-    public void Option_OutOfRange_ThrowsWithOptionName(string message, Action make) =>
-        Should.Throw<ArgumentOutOfRangeException>(make).Message.ShouldStartWith(message);
+    public void Policy_option_out_of_range_is_rejected_with_its_name(string message, Action createPolicy) =>
+        Should.Throw<ArgumentOutOfRangeException>(createPolicy).Message.ShouldStartWith(message);
 
     [Fact]
-    public void Mode_WithPermits_ThrowsInEitherOrder()
+    public void Policy_with_both_a_mode_and_permits_is_rejected_in_either_order()
     {
         const string message = "Mode (Read) and Permits (5) exclude each other: a semaphore has neither readers nor writers.";
 

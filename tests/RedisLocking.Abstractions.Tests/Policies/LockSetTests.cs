@@ -7,7 +7,7 @@ namespace RedisLocking.Abstractions.Tests.Policies;
 [Tier.Unit]
 public sealed class LockSetTests : IDisposable
 {
-    private static readonly LockName[] Both = ["b", "a"];
+    private static readonly LockName[] BothNames = ["b", "a"];
 
     private readonly ManualTime _time = new();
     private readonly InMemoryLockProvider _locks;
@@ -17,20 +17,20 @@ public sealed class LockSetTests : IDisposable
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task TryAcquire_OneName_ReturnsSingleLease()
+    public async Task Lock_set_with_one_name_returns_a_single_lease()
     {
-        var attempt = await Set().TryAcquireAsync(["a"], default);
+        var attempt = await CreateSet().TryAcquireAsync(["a"], default);
 
         attempt.ConflictingName.ShouldBeNull();
         attempt.Lease.ShouldNotBeNull().Name.ShouldBe("a");
         attempt.Lease.Parts.ShouldBeEmpty();
-        (await Set().TryAcquireAsync(["a"], default)).ShouldBe(new LockSetAttempt(null, "a"));
+        (await CreateSet().TryAcquireAsync(["a"], default)).ShouldBe(new LockSetAttempt(null, "a"));
     }
 
     [Fact]
-    public async Task TryAcquire_MultipleNames_ReturnsJointLeaseWithFirstName()
+    public async Task Lock_set_with_multiple_names_returns_a_multi_lock_lease_with_the_first_name()
     {
-        var lease = (await Set().TryAcquireAsync(Both, default)).Lease.ShouldNotBeNull();
+        var lease = (await CreateSet().TryAcquireAsync(BothNames, default)).Lease.ShouldNotBeNull();
 
         lease.Name.ShouldBe("b");
         lease.Parts.Select(part => part.Name.Value).ShouldBe(["b", "a"]);
@@ -38,28 +38,28 @@ public sealed class LockSetTests : IDisposable
     }
 
     [Fact]
-    public async Task TryAcquire_DuplicateName_AcquiresItOnce()
+    public async Task Lock_set_acquires_a_duplicate_name_once()
     {
-        (await Set().TryAcquireAsync(["a", "a"], default)).Lease.ShouldNotBeNull().Parts.ShouldBeEmpty();
-        (await Set().TryAcquireAsync(["c", "b", "c"], default)).Lease.ShouldNotBeNull().Parts.Select(part => part.Name.Value).ShouldBe(["c", "b"]);
+        (await CreateSet().TryAcquireAsync(["a", "a"], default)).Lease.ShouldNotBeNull().Parts.ShouldBeEmpty();
+        (await CreateSet().TryAcquireAsync(["c", "b", "c"], default)).Lease.ShouldNotBeNull().Parts.Select(part => part.Name.Value).ShouldBe(["c", "b"]);
     }
 
     [Fact]
-    public async Task TryAcquire_OneLockHeld_AcquiresNoneAndReturnsItsName()
+    public async Task Lock_set_acquires_no_lock_if_one_is_held_and_reports_its_name()
     {
         await using var held = await _locks.Mutex("b").TryAcquireAsync();
 
-        var attempt = await Set().TryAcquireAsync(Both, default);
+        var attempt = await CreateSet().TryAcquireAsync(BothNames, default);
 
         attempt.ShouldBe(new LockSetAttempt(null, "b"));
         (await _locks.Mutex("a").TryAcquireAsync()).ShouldNotBeNull();
     }
 
     [Fact]
-    public async Task TryAcquire_LockHeld_WaitsForPolicyWaitTime()
+    public async Task Lock_set_waits_for_a_held_lock_as_long_as_the_policy_specifies()
     {
         await using var held = await _locks.Mutex("b").AcquireAsync(TimeSpan.Zero);
-        var waiting = Set(new LockPolicy { Wait = TimeSpan.FromSeconds(10) }).TryAcquireAsync(Both, default).AsTask();
+        var waiting = CreateSet(new LockPolicy { Wait = TimeSpan.FromSeconds(10) }).TryAcquireAsync(BothNames, default).AsTask();
 
         _time.Advance(TimeSpan.FromSeconds(9.9));
         waiting.IsCompleted.ShouldBeFalse();
@@ -69,49 +69,49 @@ public sealed class LockSetTests : IDisposable
     }
 
     [Fact]
-    public async Task TryAcquire_StoreUnavailable_Throws()
+    public async Task Lock_set_throws_if_the_store_is_unavailable()
     {
         var failing = Substitute.For<ILockProvider>();
         failing.AllOf(Arg.Any<IReadOnlyList<IDistributedLock>>()).Returns(_ => throw new LockUnavailableException("b", "down"));
 
-        await Should.ThrowAsync<LockUnavailableException>(async () => await new LockSet(failing, new LockPolicy()).TryAcquireAsync(Both, default));
+        await Should.ThrowAsync<LockUnavailableException>(async () => await new LockSet(failing, new LockPolicy()).TryAcquireAsync(BothNames, default));
     }
 
     [Fact]
-    public async Task TryAcquire_PolicyWithMaxHold_LosesLeaseAfterThatTime()
+    public async Task Lock_set_lease_is_lost_when_the_MaxHold_of_the_policy_elapses()
     {
         var policy = new LockPolicy { MaxHold = TimeSpan.FromSeconds(5) };
-        var lease = (await Set(policy).TryAcquireAsync(Both, default)).Lease.ShouldNotBeNull();
+        var lease = (await CreateSet(policy).TryAcquireAsync(BothNames, default)).Lease.ShouldNotBeNull();
         var lost = lease.Lost;
 
         _time.Advance(TimeSpan.FromSeconds(5));
 
-        await Eventually.BecomesTrueAsync(() => lost.IsCancellationRequested, "the joint lease is lost with its parts");
+        await Eventually.BecomesTrueAsync(() => lost.IsCancellationRequested, "the multi-lock lease is lost with its parts");
         Should.Throw<LockLostException>(lease.ThrowIfLost);
         (await lease.ReleaseAsync()).ShouldBeFalse();
     }
 
     [Fact]
-    public async Task TryAcquire_PolicyWithMode_AppliesItToEachLock()
+    public async Task Lock_set_applies_the_mode_of_the_policy_to_each_lock()
     {
-        await using var reader = (await Set(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(Both, default)).Lease.ShouldNotBeNull();
-        await using var other = (await Set(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(["a"], default)).Lease.ShouldNotBeNull();
+        await using var reader = (await CreateSet(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(BothNames, default)).Lease.ShouldNotBeNull();
+        await using var other = (await CreateSet(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(["a"], default)).Lease.ShouldNotBeNull();
 
         other.ShouldBeAssignableTo<IReadWriteLease>()!.Mode.ShouldBe(LockMode.Read);
         reader.Parts.ShouldAllBe(part => part is IReadWriteLease);
-        (await Set(new LockPolicy { Mode = LockMode.Write }).TryAcquireAsync(["b"], default)).ConflictingName.ShouldBe("b");
+        (await CreateSet(new LockPolicy { Mode = LockMode.Write }).TryAcquireAsync(["b"], default)).ConflictingName.ShouldBe("b");
     }
 
     [Fact]
-    public async Task TryAcquire_PolicyWithPermits_AcquiresSemaphores()
+    public async Task Lock_set_acquires_semaphores_if_the_policy_has_permits()
     {
-        var two = new LockPolicy { Permits = 2 };
-        await using var first = (await Set(two).TryAcquireAsync(["a"], default)).Lease.ShouldNotBeNull();
-        await using var second = (await Set(two).TryAcquireAsync(Both, default)).Lease.ShouldNotBeNull();
+        var twoPermits = new LockPolicy { Permits = 2 };
+        await using var first = (await CreateSet(twoPermits).TryAcquireAsync(["a"], default)).Lease.ShouldNotBeNull();
+        await using var second = (await CreateSet(twoPermits).TryAcquireAsync(BothNames, default)).Lease.ShouldNotBeNull();
 
-        (await Set(two).TryAcquireAsync(["a"], default)).ConflictingName.ShouldBe("a");
-        (await Set(two).TryAcquireAsync(["b"], default)).Lease.ShouldNotBeNull();
+        (await CreateSet(twoPermits).TryAcquireAsync(["a"], default)).ConflictingName.ShouldBe("a");
+        (await CreateSet(twoPermits).TryAcquireAsync(["b"], default)).Lease.ShouldNotBeNull();
     }
 
-    private LockSet Set(LockPolicy? policy = null) => new(_locks, policy ?? new LockPolicy());
+    private LockSet CreateSet(LockPolicy? policy = null) => new(_locks, policy ?? new LockPolicy());
 }

@@ -6,7 +6,7 @@ namespace RedisLocking.Abstractions.Tests.Policies;
 public sealed class LockedAttributeTests
 {
     [Fact]
-    public void Attribute_OnTypeDerivedTypeOrMethod_CanBeRead()
+    public void Locked_attribute_can_be_read_from_a_type_a_derived_type_and_a_method()
     {
         typeof(Transfer).GetCustomAttribute<LockedAttribute>().ShouldNotBeNull().Templates.ShouldBe(["account:{From}", "account:{To}"]);
         typeof(UrgentTransfer).GetCustomAttribute<LockedAttribute>().ShouldNotBeNull().Templates.Count.ShouldBe(2);
@@ -14,7 +14,7 @@ public sealed class LockedAttributeTests
     }
 
     [Fact]
-    public void Attribute_WithoutWaitAndTtl_ReturnsNullForBoth()
+    public void Locked_attribute_has_no_wait_or_TTL_by_default()
     {
         var attribute = new LockedAttribute("a");
 
@@ -23,7 +23,7 @@ public sealed class LockedAttributeTests
     }
 
     [Fact]
-    public void Attribute_WithWaitAndTtl_ReturnsTimeSpans()
+    public void Locked_attribute_converts_its_wait_and_TTL_to_time_spans()
     {
         var attribute = new LockedAttribute("a") { WaitMilliseconds = -1, TtlMilliseconds = 1500 };
 
@@ -33,7 +33,7 @@ public sealed class LockedAttributeTests
     }
 
     [Fact]
-    public void Templates_SourceArrayModified_RemainUnchanged()
+    public void Locked_attribute_is_unaffected_by_later_changes_to_its_template_array()
     {
         string[] templates = ["a"];
         var attribute = new LockedAttribute(templates);

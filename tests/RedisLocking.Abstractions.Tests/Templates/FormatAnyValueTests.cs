@@ -17,10 +17,11 @@ public sealed class FormatAnyValueTests
     {
         var template = LockTemplate.Parse(text);
 
-        foreach (var (a, b) in Pairs())
+        foreach (var (a, b) in CreatePairs())
         {
             var name = template.FormatAnyValue(a, b);
-            if (Record.Exception(() => template.Format(a, b)) is not LockTemplateValueException)
+            var isValid = Record.Exception(() => template.Format(a, b)) is not LockTemplateValueException;
+            if (isValid)
                 name.ShouldBe(template.Format(a, b));
         }
     }
@@ -28,7 +29,7 @@ public sealed class FormatAnyValueTests
     [Fact]
     public void Different_values_produce_different_lock_names()
     {
-        var valid = Pairs().Where(pair => IsUnicode(pair.A) && IsUnicode(pair.B)).Distinct().ToList();
+        var valid = CreatePairs().Where(pair => IsUnicode(pair.A) && IsUnicode(pair.B)).Distinct().ToList();
 
         valid.Select(pair => Pair.FormatAnyValue(pair.A, pair.B)).Distinct().Count().ShouldBe(valid.Count);
     }
@@ -36,7 +37,8 @@ public sealed class FormatAnyValueTests
     [Theory]
     [InlineData("{ada}")]
     [InlineData("a\tda")]
-    public void FormatAnyValue_escapes_braces_and_control_characters_like_LockName_Format(string value) => Pair.FormatAnyValue(value, "b").ShouldBe(LockName.Format($"pair:{value}:b"));
+    public void FormatAnyValue_escapes_braces_and_control_characters_like_LockName_Format(string value) =>
+        Pair.FormatAnyValue(value, "b").ShouldBe(LockName.Format($"pair:{value}:b"));
 
     // Processes of different versions rely on this name for mutual exclusion, so it must never change.
     [Fact]
@@ -64,12 +66,17 @@ public sealed class FormatAnyValueTests
         policies.For(new("a") { WhenValueIsMissing = WhenValueIsMissing.Reject }).WhenValueIsMissing.ShouldBe(WhenValueIsMissing.Reject);
     }
 
-    private static IEnumerable<(string A, string B)> Pairs()
+    private static IEnumerable<(string A, string B)> CreatePairs()
     {
         var random = new Random(72);
-        return Enumerable.Range(0, 1000).Select(_ => (Value(), Value()));
+        return Enumerable.Range(0, 1000).Select(_ => (CreateValue(), CreateValue()));
 
-        string Value() => "x" + string.Concat(Enumerable.Repeat(string.Concat(random.GetItems(Parts, random.Next(5))), random.GetItems(Repetitions, 1)[0]));
+        string CreateValue()
+        {
+            var fragment = string.Concat(random.GetItems(Parts, random.Next(5)));
+            var repetitions = random.GetItems(Repetitions, 1)[0];
+            return "x" + string.Concat(Enumerable.Repeat(fragment, repetitions));
+        }
     }
 
     private static bool IsUnicode(string value) => !value.Contains('\uD800', StringComparison.Ordinal) && !value.Contains('\uFFFE', StringComparison.Ordinal);

@@ -3,6 +3,8 @@ namespace RedisLocking.Abstractions.Tests.Templates;
 [Tier.Unit]
 public sealed class LockTemplateFormatTests
 {
+    private const int Sha256HexLength = 64;
+
     /// <summary>A combining mark whose uppercase form is the letter iota. Normalization reorders it with a following mark.</summary>
     private const string IotaBelow = "\u0345";
 
@@ -19,7 +21,7 @@ public sealed class LockTemplateFormatTests
     [InlineData("{id}", " ann ", " ann ")]
     [InlineData("{id|lower}", "I", "i")]
     [InlineData("{id|hash}", "ann", "49915e0d7d4b402e3017d010bc1c0e83cac6c797d6c16e66340fe3268693a6a1")]
-    public void Format_Value_IsModifiedAndEscaped(string template, string value, string name) =>
+    public void Format_applies_modifiers_to_a_value_and_escapes_it(string template, string value, string name) =>
         LockTemplate.Parse(template).Format(value).Value.ShouldBe(name);
 
     [Theory]
@@ -27,7 +29,7 @@ public sealed class LockTemplateFormatTests
     [InlineData("É", "e\u0301")]
     [InlineData("H\u0331", "\u1E96")] // Only the lowercase form has a precomposed character.
     [InlineData("\u212B", "\u00E5")]  // The ångström sign.
-    public void Format_Lower_FoldsCanonicallyEquivalentValues(string first, string second)
+    public void Lower_modifier_folds_canonically_equivalent_values(string first, string second)
     {
         var template = LockTemplate.Parse("user:{name|lower}");
 
@@ -39,7 +41,7 @@ public sealed class LockTemplateFormatTests
     [InlineData("ΟΔΟΣ", "οδος")]
     [InlineData("ΝΊΚΟΣ", "νίκος")]
     [InlineData("\u00B5", "\u03BC")] // The micro sign and the Greek letter mu.
-    public void Format_Lower_FoldsLettersWithTheSameUppercaseForm(string first, string second) =>
+    public void Lower_modifier_folds_letters_with_the_same_uppercase_form(string first, string second) =>
         LockTemplate.Parse("{name|lower}").Format(first).ShouldBe(LockTemplate.Parse("{name|lower}").Format(second));
 
     // Tests each character alone and followed by a combining mark.
@@ -48,15 +50,17 @@ public sealed class LockTemplateFormatTests
     [InlineData("upper", "")]
     [InlineData("lower", "\u0301")]
     [InlineData("upper", "\u0301")]
-    public void Format_CaseFolded_MatchesOrdinalIgnoreCaseEquality(string modifier, string mark)
+    public void Case_modifiers_produce_the_same_name_for_values_that_are_equal_ignoring_case(string modifier, string mark)
     {
         var template = LockTemplate.Parse($"{{name|{modifier}}}");
         var names = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         var mismatches = new List<string>();
-        foreach (var character in Characters().Where(character => mark.Length == 0 || character != IotaBelow))
+        foreach (var character in GetAllowedCharacters().Where(character => mark.Length == 0 || character != IotaBelow))
         {
-            var name = template.Format(character + mark).Value;
-            if (!names.TryAdd(character + mark, name) && names[character + mark] != name)
+            var value = character + mark;
+            var name = template.Format(value).Value;
+            var isFirstVariant = names.TryAdd(value, name);
+            if (!isFirstVariant && names[value] != name)
                 mismatches.Add($"U+{(int)character[0]:X4}");
         }
 
@@ -65,14 +69,14 @@ public sealed class LockTemplateFormatTests
 
     // Old and new processes rely on these names for mutual exclusion.
     [Fact]
-    public void Format_CaseFolded_MatchesVersion010ExceptForLetterVariants()
+    public void Case_modifiers_match_version_0_1_0_except_for_letter_variants()
     {
         FindChangedCharacters("lower", text => text.Normalize().ToLowerInvariant().Normalize()).ShouldBe("µſͅςϐϑϕϖϰϱϵᲀᲁᲂᲃᲄᲅᲆᲇᲈẛ");
         FindChangedCharacters("upper", text => text.Normalize().ToUpperInvariant().Normalize()).ShouldBe("ϴẞ");
     }
 
     [Fact]
-    public void Format_MultipleModifiers_AreAppliedFromLeftToRight()
+    public void Modifiers_are_applied_from_left_to_right()
     {
         LockTemplate.Parse("{x|hash|upper}").Format("ann").Value.ShouldBe(LockTemplate.Parse("{x|hash}").Format("ann").Value.ToUpperInvariant());
         LockTemplate.Parse("{x|upper|hash}").Format("ann").ShouldBe(LockTemplate.Parse("{x|hash}").Format("ANN"));
@@ -88,7 +92,7 @@ public sealed class LockTemplateFormatTests
     [InlineData("a}b", "holds a brace")]
     [InlineData("{", "holds a brace")]
     [InlineData("a\uFFFEb", "is not valid Unicode")]
-    public void Format_InvalidValue_ReportsPlaceholderAndRule(string? value, string rule)
+    public void Format_rejects_an_invalid_value_and_reports_the_placeholder_and_the_rule(string? value, string rule)
     {
         var template = LockTemplate.Parse("secret:{tenant}/{body:user.email|trim|lower}");
 
@@ -101,7 +105,7 @@ public sealed class LockTemplateFormatTests
     [Theory] // Passed as a number, because an attribute argument can't contain an unpaired surrogate.
     [InlineData(0xD83D)]
     [InlineData(0xDD12)]
-    public void Format_UnpairedSurrogate_ThrowsAtAnyPosition(int surrogate)
+    public void Format_rejects_an_unpaired_surrogate_at_any_position(int surrogate)
     {
         var template = LockTemplate.Parse("{x}");
 
@@ -111,7 +115,7 @@ public sealed class LockTemplateFormatTests
     }
 
     [Fact]
-    public void Format_NameTooLong_ReportsLongestPlaceholderWithoutItsValue()
+    public void Name_that_is_too_long_is_reported_with_the_longest_placeholder_but_not_its_value()
     {
         var template = LockTemplate.Parse("a:{x}/{y}");
         template.Format("1", new string('v', 1020)).Value.Length.ShouldBe(1024);
@@ -124,11 +128,11 @@ public sealed class LockTemplateFormatTests
     }
 
     [Fact]
-    public void Format_Hash_AcceptsLongValuesAndReservedCharacters()
+    public void Hash_modifier_accepts_long_values_and_reserved_characters()
     {
         var template = LockTemplate.Parse("body:{x|hash}");
 
-        template.Format(new string('{', 10_000) + "\n\0").Value.Length.ShouldBe(5 + 64);
+        template.Format(new string('{', 10_000) + "\n\0").Value.Length.ShouldBe("body:".Length + Sha256HexLength);
         Should.Throw<LockTemplateValueException>(() => template.Format("  ")).Message.ShouldContain("is missing or empty");
         Should.Throw<LockTemplateValueException>(() => template.Format("\uD83D")).Message.ShouldContain("is not valid Unicode");
     }
@@ -137,38 +141,38 @@ public sealed class LockTemplateFormatTests
     [InlineData("a:{x}", 0)]
     [InlineData("a:{x}", 2)]
     [InlineData("a", 1)]
-    public void Format_WrongNumberOfValues_Throws(string template, int count) =>
+    public void Format_rejects_the_wrong_number_of_values(string template, int count) =>
         Should.Throw<ArgumentException>(() => LockTemplate.Parse(template).Format(new string?[count])).ShouldNotBeOfType<LockTemplateValueException>();
 
     [Fact]
-    public void Format_SameValues_MatchesLockNameFormat() =>
+    public void Template_produces_the_same_name_as_LockName_Format() =>
         LockTemplate.Parse("a:{x}/{y}").Format("b:c", "100%").ShouldBe(LockName.Format($"a:{"b:c"}/{"100%"}"));
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(20_250_601)]
-    public void Format_DistinctRandomValues_ProduceDistinctNames(int seed)
+    public void Distinct_random_values_produce_distinct_names(int seed)
     {
         var random = new Random(seed);
         var template = LockTemplate.Parse("n:{x}:{y}, {z}/end");
-        var made = new Dictionary<string, (string, string, string)>(StringComparer.Ordinal);
+        var valuesByName = new Dictionary<string, (string, string, string)>(StringComparer.Ordinal);
         for (var round = 0; round < 20_000; round++)
         {
-            var values = (Value(), Value(), Value());
+            var values = (CreateRandomValue(), CreateRandomValue(), CreateRandomValue());
             var name = template.Format(values.Item1, values.Item2, values.Item3).Value;
 
-            if (!made.TryAdd(name, values))
-                made[name].ShouldBe(values, $"Two lists of values made '{name}'.");
+            if (!valuesByName.TryAdd(name, values))
+                valuesByName[name].ShouldBe(values, $"Two lists of values made '{name}'.");
         }
 
-        string Value() => "v" + string.Concat(random.GetItems(Alphabet, random.Next(5)));
+        string CreateRandomValue() => "v" + string.Concat(random.GetItems(Alphabet, random.Next(5)));
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Format_RandomCharacters_ReturnsValidNameOrThrowsWithoutRevealingValue(int seed)
+    public void Format_returns_a_valid_name_or_throws_without_revealing_a_random_value(int seed)
     {
         var random = new Random(seed);
         var template = LockTemplate.Parse("n:{x|trim|lower}:{y|upper}");
@@ -177,7 +181,7 @@ public sealed class LockTemplateFormatTests
             var value = string.Create(random.Next(1, 6), random, static (text, random) =>
             {
                 for (var index = 0; index < text.Length; index++)
-                    text[index] = (char)(random.Next(3) == 0 ? random.Next(0xD700, 0xE100) : random.Next(random.Next(2) == 0 ? 0x80 : 0x10000));
+                    text[index] = CreateRandomCharacter(random);
             });
 
             try
@@ -186,20 +190,31 @@ public sealed class LockTemplateFormatTests
             }
             catch (LockTemplateValueException exception)
             {
-                exception.Message.ShouldMatch(@"^The value of \{(x\|trim\|lower|y\|upper)\} (is missing or empty|is not valid Unicode|holds a control character|holds a brace)\.$");
+                exception.Message.ShouldMatch(
+                    @"^The value of \{(x\|trim\|lower|y\|upper)\} (is missing or empty|is not valid Unicode|holds a control character|holds a brace)\.$");
             }
         }
     }
 
-    private static string FindChangedCharacters(string modifier, Func<string, string> before)
+    /// <summary>Returns a character from the range around the surrogates, from ASCII, or from the whole Basic Multilingual Plane.</summary>
+    private static char CreateRandomCharacter(Random random)
+    {
+        if (random.Next(3) == 0)
+            return (char)random.Next(0xD700, 0xE100);
+
+        var limit = random.Next(2) == 0 ? 0x80 : 0x10000;
+        return (char)random.Next(limit);
+    }
+
+    private static string FindChangedCharacters(string modifier, Func<string, string> formatAsPreviousVersion)
     {
         var template = LockTemplate.Parse($"{{name|{modifier}}}");
         var plain = LockTemplate.Parse("{name}");
-        return string.Concat(Characters().Where(character => template.Format(character) != plain.Format(before(character))));
+        return string.Concat(GetAllowedCharacters().Where(character => template.Format(character) != plain.Format(formatAsPreviousVersion(character))));
     }
 
     /// <summary>Returns every character of the Basic Multilingual Plane that is allowed in a value.</summary>
-    private static IEnumerable<string> Characters() =>
+    private static IEnumerable<string> GetAllowedCharacters() =>
         Enumerable.Range(0, 0xFFFE)
             .Select(code => (char)code)
             .Where(character => !char.IsSurrogate(character) && !char.IsWhiteSpace(character) && !char.IsControl(character) && character is not ('{' or '}'))

@@ -8,18 +8,22 @@ public sealed class LockTemplateParseTests
     [InlineData("order:{id}", "-/id/")]
     [InlineData("register:{body:user.email|trim|lower}", "body/user.email/trim,lower")]
     [InlineData("{route:from}/{route:to}?{header:X-Tenant}/{form:name of it}", "route/from/|route/to/|header/X-Tenant/|form/name of it/")]
-    [InlineData("by:{claim:http://schemas.xmlsoap.org/ws/2005/05/identity/claims/name|hash}", "claim/http://schemas.xmlsoap.org/ws/2005/05/identity/claims/name/hash")]
+    [InlineData(
+        "by:{claim:http://schemas.xmlsoap.org/ws/2005/05/identity/claims/name|hash}",
+        "claim/http://schemas.xmlsoap.org/ws/2005/05/identity/claims/name/hash")]
     [InlineData("{{{id}}}", "-/id/")]
     [InlineData("{id}:{id}", "-/id/|-/id/")]
-    public void Parse_Template_FindsItsPlaceholders(string text, string placeholders)
+    public void Parse_finds_the_placeholders_of_a_template(string text, string placeholders)
     {
         var template = LockTemplate.Parse(text);
 
-        string.Join('|', template.Placeholders.Select(p => $"{p.Source ?? "-"}/{p.Path}/{string.Join(',', p.Modifiers)}")).ShouldBe(placeholders);
+        var descriptions = template.Placeholders
+            .Select(placeholder => $"{placeholder.Source ?? "-"}/{placeholder.Path}/{string.Join(',', placeholder.Modifiers)}");
+        string.Join('|', descriptions).ShouldBe(placeholders);
     }
 
     [Fact]
-    public void Parse_Template_PreservesOriginalText()
+    public void Parse_preserves_the_original_text_of_a_template()
     {
         var template = LockTemplate.Parse("a:{body:x.y|lower}");
 
@@ -48,7 +52,7 @@ public sealed class LockTemplateParseTests
     [InlineData("a:{id|lower|base64}", "unknown modifier 'base64' in {id|lower|base64} at index 2")]
     [InlineData("{a}{b}", "no separator before the placeholder at index 3")]
     [InlineData("{a}-{b}", "put one of : / | , ; = & # ? between {a} and it")]
-    public void Parse_InvalidTemplate_ReportsPositionAndValidSyntax(string text, string message)
+    public void Parse_rejects_an_invalid_template_and_reports_the_position_and_the_valid_syntax(string text, string message)
     {
         var exception = Should.Throw<FormatException>(() => LockTemplate.Parse(text));
 
@@ -59,21 +63,21 @@ public sealed class LockTemplateParseTests
     }
 
     [Fact]
-    public void Parse_LiteralExceedingNameLimit_Throws()
+    public void Parse_rejects_a_literal_that_exceeds_the_name_limit()
     {
         LockTemplate.Parse(new string('é', 512)).Format().Value.Length.ShouldBe(512);
         Should.Throw<FormatException>(() => LockTemplate.Parse(new string('é', 512) + "x")).Message.ShouldContain("more than the 1024 bytes");
     }
 
     [Fact]
-    public void Parse_UnpairedSurrogate_Throws() =>
+    public void Parse_rejects_an_unpaired_surrogate() =>
         Should.Throw<FormatException>(() => LockTemplate.Parse("a\uD83D")).Message.ShouldContain("not valid Unicode: it has an unpaired surrogate at index 1");
 
     [Fact]
-    public void Parse_Null_Throws() => Should.Throw<ArgumentNullException>(() => LockTemplate.Parse(null!));
+    public void Parse_rejects_a_null_template() => Should.Throw<ArgumentNullException>(() => LockTemplate.Parse(null!));
 
     [Fact]
-    public void TryParse_NullOrValidTemplate_ReturnsWhetherParsingSucceeded()
+    public void TryParse_returns_false_for_null_and_true_for_a_valid_template()
     {
         LockTemplate.TryParse(null, out _).ShouldBeFalse();
         LockTemplate.TryParse("order:{id}", out var template).ShouldBeTrue();
