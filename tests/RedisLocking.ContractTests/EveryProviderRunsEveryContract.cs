@@ -16,7 +16,7 @@ public sealed class EveryProviderRunsEveryContract
     private static Type[] Fixtures => [.. Types.Where(type => !type.IsAbstract && type.IsSubclassOf(typeof(ProviderFixture)))];
 
     [Fact]
-    public void Every_suite_has_a_test_class_for_every_provider() => Missing(Contracts, Fixtures, Types).ShouldBeEmpty();
+    public void Every_suite_has_a_test_class_for_every_provider() => FindMissingTestClasses(Contracts, Fixtures, Types).ShouldBeEmpty();
 
     [Fact]
     public void Every_provider_of_the_product_has_a_fixture()
@@ -35,10 +35,10 @@ public sealed class EveryProviderRunsEveryContract
     {
         var withoutOne = Types.Where(type => type != typeof(InMemoryMutexTests));
 
-        Missing(Contracts, Fixtures, withoutOne).ShouldBe(["MutexContract for InMemoryFixture"]);
+        FindMissingTestClasses(Contracts, Fixtures, withoutOne).ShouldBe(["MutexContract for InMemoryFixture"]);
     }
 
-    private static IEnumerable<string> Missing(IEnumerable<Type> contracts, IEnumerable<Type> fixtures, IEnumerable<Type> types) =>
+    private static IEnumerable<string> FindMissingTestClasses(IEnumerable<Type> contracts, IEnumerable<Type> fixtures, IEnumerable<Type> types) =>
         from contract in contracts
         from fixture in fixtures
         where ((ProviderFixture)Activator.CreateInstance(fixture)!).Offers(contract)

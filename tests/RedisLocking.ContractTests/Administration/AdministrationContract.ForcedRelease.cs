@@ -9,7 +9,7 @@ public abstract partial class AdministrationContract<TFixture>
     public async Task Forced_release_of_a_free_lock_returns_null()
     {
         (await Administration.ForceReleaseAsync("document:42").WithTestTimeout()).ShouldBeNull();
-        (await NamesAsync("")).ShouldBeEmpty();
+        (await ListNamesAsync("")).ShouldBeEmpty();
     }
 
     [Theory]
@@ -38,7 +38,9 @@ public abstract partial class AdministrationContract<TFixture>
     {
         var lease = await Locks.Lock(kind, "document:42", new LeaseOptions { Owner = "ada" }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detached = Locks.Attach(await lease.DetachAsync(TimeSpan.FromSeconds(10)).WithTestTimeout());
-        var held = await OtherLocks.Attach(await (await detached.HoldAsync().WithTestTimeout()).DetachAsync().WithTestTimeout()).HoldAsync().WithTestTimeout();
+        var heldLocally = await detached.HoldAsync().WithTestTimeout();
+        var handle = await heldLocally.DetachAsync().WithTestTimeout();
+        var held = await OtherLocks.Attach(handle).HoldAsync().WithTestTimeout();
 
         var forced = (await Administration.ForceReleaseAsync("document:42").WithTestTimeout()).ShouldNotBeNull();
 
@@ -61,7 +63,9 @@ public abstract partial class AdministrationContract<TFixture>
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(LongWait).AsTask();
-        await Eventually.BecomesTrueAsync(async () => (await Administration.FindAsync("document:42").WithTestTimeout()) is { Waiters: 1 }, "one waits");
+        await Eventually.BecomesTrueAsync(
+            async () => (await Administration.FindAsync("document:42").WithTestTimeout()) is { Waiters: 1 },
+            "one caller is waiting");
 
         var forced = (await Administration.ForceReleaseAsync("document:42").WithTestTimeout()).ShouldNotBeNull();
 
@@ -71,7 +75,7 @@ public abstract partial class AdministrationContract<TFixture>
         await lease.Lost.WaitForCancellationAsync();
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         next.ThrowIfLost();
-        (await Locks.Lock(kind == HeldAs.Reader ? HeldAs.Writer : kind, "document:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        (await Locks.ConflictingLock(kind, "document:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Theory]
@@ -81,8 +85,9 @@ public abstract partial class AdministrationContract<TFixture>
     {
         var leases = new List<ILockLease>();
         for (var holder = 0; holder < 3; holder++)
-            leases.Add(await Held(holder % 2 == 0 ? Locks : OtherLocks).AcquireAsync(TimeSpan.Zero).WithTestTimeout());
-        var detached = Locks.Attach(await (await Held(Locks).AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout());
+            leases.Add(await GetSharedLock(holder % 2 == 0 ? Locks : OtherLocks).AcquireAsync(TimeSpan.Zero).WithTestTimeout());
+        var leaseToDetach = await GetSharedLock(Locks).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var detached = Locks.Attach(await leaseToDetach.DetachAsync(LongTtl).WithTestTimeout());
 
         var forced = (await Administration.ForceReleaseAsync("document:42").WithTestTimeout()).ShouldNotBeNull();
 
@@ -99,7 +104,7 @@ public abstract partial class AdministrationContract<TFixture>
         (await Administration.FindAsync("document:42").WithTestTimeout()).ShouldBeNull();
         (await Administration.ForceReleaseAsync("document:42").WithTestTimeout()).ShouldBeNull();
 
-        IDistributedLock Held(ILockProvider locks) => kind == HeldAs.Reader ? locks.ReadLock("document:42") : locks.Semaphore("document:42", 4);
+        IDistributedLock GetSharedLock(ILockProvider locks) => kind == HeldAs.Reader ? locks.ReadLock("document:42") : locks.Semaphore("document:42", 4);
     }
 
     [Theory]
@@ -108,7 +113,9 @@ public abstract partial class AdministrationContract<TFixture>
     {
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(LongWait).AsTask();
-        await Eventually.BecomesTrueAsync(async () => (await Administration.FindAsync("document:42").WithTestTimeout()) is { Waiters: 1 }, "one waits");
+        await Eventually.BecomesTrueAsync(
+            async () => (await Administration.FindAsync("document:42").WithTestTimeout()) is { Waiters: 1 },
+            "one caller is waiting");
         (await Administration.ForceReleaseFromAsync("document:42", lease.LeaseId + "x").WithTestTimeout()).ShouldBeNull();
         lease.ThrowIfLost();
 

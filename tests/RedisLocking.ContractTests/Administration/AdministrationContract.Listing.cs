@@ -25,9 +25,9 @@ public abstract partial class AdministrationContract<TFixture>
         while (cursor is not null);
 
         found.ShouldBe(names, ignoreOrder: true);
-        (await NamesAsync("document:24")).ShouldBe(["document:24", .. Enumerable.Range(240, 10).Select(number => $"document:{number}")], ignoreOrder: true);
-        (await NamesAsync("")).Count.ShouldBe(252);
-        (await NamesAsync("Document:")).ShouldBeEmpty();
+        (await ListNamesAsync("document:24")).ShouldBe(["document:24", .. Enumerable.Range(240, 10).Select(number => $"document:{number}")], ignoreOrder: true);
+        (await ListNamesAsync("")).Count.ShouldBe(252);
+        (await ListNamesAsync("Document:")).ShouldBeEmpty();
     }
 
     [Fact]
@@ -59,7 +59,13 @@ public abstract partial class AdministrationContract<TFixture>
 
         IReadOnlyList<LockInfo> found = [];
         await Eventually.BecomesTrueAsync(
-            async () => (found = (await Administration.ListWaitedForAsync().WithTestTimeout()).Locks).Count > 0, "the lock is listed");
+            async () =>
+            {
+                var page = await Administration.ListWaitedForAsync().WithTestTimeout();
+                found = page.Locks;
+                return found.Count > 0;
+            },
+            "the lock is listed");
 
         var info = found.ShouldHaveSingleItem();
         (info.Name.Value, info.HolderCount, info.Waiters).ShouldBe(("document:42", 1, 1));
@@ -72,16 +78,16 @@ public abstract partial class AdministrationContract<TFixture>
     [Fact]
     public async Task Listing_prefix_is_matched_literally()
     {
-        const string odd = "a*b[c]?\\";
-        foreach (var name in new[] { odd, odd + "d", "aXb[c]?\\", "axbc?", "abcd", "a*bcX\\" })
+        const string specialName = "a*b[c]?\\";
+        foreach (var name in new[] { specialName, specialName + "d", "aXb[c]?\\", "axbc?", "abcd", "a*bcX\\" })
             await Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        (await NamesAsync(odd)).ShouldBe([odd, odd + "d"], ignoreOrder: true);
-        (await NamesAsync("a*")).ShouldBe([odd, odd + "d", "a*bcX\\"], ignoreOrder: true);
-        (await NamesAsync("a?")).ShouldBeEmpty();
-        (await NamesAsync("[a]")).ShouldBeEmpty();
-        (await NamesAsync("*")).ShouldBeEmpty();
-        (await NamesAsync("{")).ShouldBeEmpty();
+        (await ListNamesAsync(specialName)).ShouldBe([specialName, specialName + "d"], ignoreOrder: true);
+        (await ListNamesAsync("a*")).ShouldBe([specialName, specialName + "d", "a*bcX\\"], ignoreOrder: true);
+        (await ListNamesAsync("a?")).ShouldBeEmpty();
+        (await ListNamesAsync("[a]")).ShouldBeEmpty();
+        (await ListNamesAsync("*")).ShouldBeEmpty();
+        (await ListNamesAsync("{")).ShouldBeEmpty();
     }
 
     [Theory]
@@ -105,8 +111,8 @@ public abstract partial class AdministrationContract<TFixture>
     [Fact]
     public async Task Listing_finds_long_held_locks_while_other_locks_are_acquired_and_released()
     {
-        var staying = Enumerable.Range(0, 60).Select(number => $"stays:{number}").ToList();
-        foreach (var name in staying)
+        var longHeldNames = Enumerable.Range(0, 60).Select(number => $"held:{number}").ToList();
+        foreach (var name in longHeldNames)
             await Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         var found = new List<string>();
@@ -116,14 +122,14 @@ public abstract partial class AdministrationContract<TFixture>
             var page = await Administration.ListAsync(cursor: cursor, size: 10).WithTestTimeout();
             found.AddRange(page.Locks.Select(info => info.Name.Value));
             cursor = page.Next;
-            await (await OtherLocks.Mutex($"goes:{round}").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
-            await OtherLocks.Mutex($"comes:{round}").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+            await (await OtherLocks.Mutex($"released:{round}").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
+            await OtherLocks.Mutex($"added:{round}").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         }
 
-        staying.ShouldBeSubsetOf(found);
+        longHeldNames.ShouldBeSubsetOf(found);
     }
 
-    private async Task<List<string>> NamesAsync(string prefix)
+    private async Task<List<string>> ListNamesAsync(string prefix)
     {
         var names = new HashSet<string>(StringComparer.Ordinal); // A store can return a lock twice.
         await foreach (var info in Administration.ListAllAsync(prefix))

@@ -30,26 +30,29 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
         var options = new LeaseOptions { Owner = "ada", Ttl = LongTtl };
         var lease = await Locks.Lock(kind, "document:42", options).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var seen = (await OtherAdministration.FindAsync("document:42").WithTestTimeout()).ShouldNotBeNull();
+        var info = (await OtherAdministration.FindAsync("document:42").WithTestTimeout()).ShouldNotBeNull();
 
-        (seen.Name.Value, seen.Type, seen.HolderCount, seen.Waiters, seen.Permits).ShouldBe(("document:42", type, 1, 0, permits));
-        var holder = seen.Holders.ShouldHaveSingleItem();
+        (info.Name.Value, info.Type, info.HolderCount, info.Waiters, info.Permits).ShouldBe(("document:42", type, 1, 0, permits));
+        var holder = info.Holders.ShouldHaveSingleItem();
         (holder.LeaseId, holder.Owner, holder.ProcessId, holder.IsDetached, holder.Mode).ShouldBe((lease.LeaseId, "ada", Environment.ProcessId, false, mode));
         holder.Machine.ShouldBe(Environment.MachineName);
         holder.Since.ShouldNotBeNull();
         holder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(1), LongTtl);
 
         var detached = Locks.Attach(await lease.DetachAsync().WithTestTimeout());
-        var seenAgain = (await OtherAdministration.FindAsync("document:42").WithTestTimeout()).ShouldNotBeNull();
-        (seenAgain.Type, seenAgain.HolderCount, seenAgain.Permits).ShouldBe((type, 1, permits));
-        var now = seenAgain.Holders.ShouldHaveSingleItem();
-        (now.Owner, now.Machine, now.ProcessId, now.IsDetached, now.Mode).ShouldBe(("ada", null, null, true, mode));
-        now.LeaseId.ShouldNotBe(lease.LeaseId);
-        now.Since.ShouldNotBeNull().ShouldBeGreaterThanOrEqualTo(holder.Since.Value);
-        now.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(1), LongTtl);
+        var detachedInfo = (await OtherAdministration.FindAsync("document:42").WithTestTimeout()).ShouldNotBeNull();
+        (detachedInfo.Type, detachedInfo.HolderCount, detachedInfo.Permits).ShouldBe((type, 1, permits));
+        var detachedHolder = detachedInfo.Holders.ShouldHaveSingleItem();
+        (detachedHolder.Owner, detachedHolder.Machine, detachedHolder.ProcessId, detachedHolder.IsDetached, detachedHolder.Mode)
+            .ShouldBe(("ada", null, null, true, mode));
+        detachedHolder.LeaseId.ShouldNotBe(lease.LeaseId);
+        detachedHolder.Since.ShouldNotBeNull().ShouldBeGreaterThanOrEqualTo(holder.Since.Value);
+        detachedHolder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(1), LongTtl);
 
-        await using (await OtherLocks.Attach(await (await detached.HoldAsync().WithTestTimeout()).DetachAsync().WithTestTimeout()).HoldAsync().WithTestTimeout())
-            (await Administration.FindAsync("document:42").WithTestTimeout())!.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(now.LeaseId);
+        var heldLocally = await detached.HoldAsync().WithTestTimeout();
+        var handle = await heldLocally.DetachAsync().WithTestTimeout();
+        await using (await OtherLocks.Attach(handle).HoldAsync().WithTestTimeout())
+            (await Administration.FindAsync("document:42").WithTestTimeout())!.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(detachedHolder.LeaseId);
         (await Administration.FindAsync("document:42").WithTestTimeout()).ShouldBeNull();
     }
 
@@ -59,13 +62,14 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
         await using var hours = await Locks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromHours(5) }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await using var minutes = await OtherLocks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) })
             .AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var day = await (await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(TimeSpan.FromHours(24)).WithTestTimeout();
+        var dayLease = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var day = await dayLease.DetachAsync(TimeSpan.FromHours(24)).WithTestTimeout();
 
-        var seen = (await Administration.FindAsync("catalog").WithTestTimeout()).ShouldNotBeNull();
+        var info = (await Administration.FindAsync("catalog").WithTestTimeout()).ShouldNotBeNull();
 
-        seen.HolderCount.ShouldBe(3);
-        seen.Holders.Select(holder => holder.LeaseId).Take(2).ShouldBe([minutes.LeaseId, hours.LeaseId]);
-        seen.Holders[2].IsDetached.ShouldBeTrue();
+        info.HolderCount.ShouldBe(3);
+        info.Holders.Select(holder => holder.LeaseId).Take(2).ShouldBe([minutes.LeaseId, hours.LeaseId]);
+        info.Holders[2].IsDetached.ShouldBeTrue();
         (await Locks.Attach(day).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
@@ -75,9 +79,9 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
         for (var holder = 0; holder < 103; holder++)
             await Locks.Semaphore("smtp", 200).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var seen = (await OtherAdministration.FindAsync("smtp").WithTestTimeout()).ShouldNotBeNull();
+        var info = (await OtherAdministration.FindAsync("smtp").WithTestTimeout()).ShouldNotBeNull();
 
-        (seen.HolderCount, seen.Holders.Count, seen.Permits).ShouldBe((103, ILockAdministration.MaxHolders, 200));
+        (info.HolderCount, info.Holders.Count, info.Permits).ShouldBe((103, ILockAdministration.MaxHolders, 200));
         var forced = (await Administration.ForceReleaseAsync("smtp").WithTestTimeout()).ShouldNotBeNull();
         forced.Holders.Count.ShouldBe(ILockAdministration.MaxHolders);
         (await Administration.FindAsync("smtp").WithTestTimeout()).ShouldBeNull();
@@ -91,10 +95,15 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
         using var cancellation = new CancellationTokenSource();
         var waiting = OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
 
-        LockInfo? seen = null;
+        LockInfo? info = null;
         await Eventually.BecomesTrueAsync(
-            async () => (seen = await Administration.FindAsync("document:42").WithTestTimeout()) is { HolderCount: 1, Waiters: 1 }, "one waits");
-        var waiter = seen!.Queue.ShouldHaveSingleItem();
+            async () =>
+            {
+                info = await Administration.FindAsync("document:42").WithTestTimeout();
+                return info is { HolderCount: 1, Waiters: 1 };
+            },
+            "one caller is waiting");
+        var waiter = info!.Queue.ShouldHaveSingleItem();
         (waiter.Owner, waiter.Machine, waiter.ProcessId).ShouldBe((null, Environment.MachineName, Environment.ProcessId));
         waiter.Mode.ShouldBe(kind is HeldAs.Reader or HeldAs.Writer ? LockMode.Write : null);
 
@@ -106,29 +115,30 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
     [MemberData(nameof(UnusualStrings.Names), MemberType = typeof(UnusualStrings))]
     public async Task Name_with_special_characters_is_found_listed_detached_and_force_released_unchanged(string name)
     {
-        var handle = await (await Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
+        var original = await Locks.Mutex(name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await original.DetachAsync(LongTtl).WithTestTimeout();
         OtherLocks.Attach(handle).Name.ShouldBe(new LockName(name));
 
         (await Administration.FindAsync(name).WithTestTimeout()).ShouldNotBeNull().Name.ShouldBe(new LockName(name));
-        (await NamesAsync("")).ShouldBe([name]);
-        (await NamesAsync(name)).ShouldBe([name]);
+        (await ListNamesAsync("")).ShouldBe([name]);
+        (await ListNamesAsync(name)).ShouldBe([name]);
         (await Administration.ForceReleaseAsync(name).WithTestTimeout()).ShouldNotBeNull().Name.ShouldBe(new LockName(name));
-        (await NamesAsync("")).ShouldBeEmpty();
+        (await ListNamesAsync("")).ShouldBeEmpty();
         (await OtherLocks.Attach(handle).CheckAsync().WithTestTimeout()).ShouldBeNull();
     }
 
     [Fact]
     public async Task Administration_rejects_null_arguments_and_canceled_tokens()
     {
-        var cancelled = new CancellationToken(canceled: true);
+        var canceled = new CancellationToken(canceled: true);
         await using var lease = await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         (await Should.ThrowAsync<ArgumentNullException>(async () => await Administration.FindAsync(null!))).ParamName.ShouldBe("name");
         (await Should.ThrowAsync<ArgumentNullException>(async () => await Administration.ForceReleaseAsync(null!))).ParamName.ShouldBe("name");
         (await Should.ThrowAsync<ArgumentNullException>(async () => await Administration.ListAsync(null!))).ParamName.ShouldBe("prefix");
-        await Should.ThrowAsync<OperationCanceledException>(async () => await Administration.FindAsync("document:42", cancelled));
-        await Should.ThrowAsync<OperationCanceledException>(async () => await Administration.ListAsync(cancellationToken: cancelled));
-        await Should.ThrowAsync<OperationCanceledException>(async () => await Administration.ForceReleaseAsync("document:42", cancelled));
+        await Should.ThrowAsync<OperationCanceledException>(async () => await Administration.FindAsync("document:42", canceled));
+        await Should.ThrowAsync<OperationCanceledException>(async () => await Administration.ListAsync(cancellationToken: canceled));
+        await Should.ThrowAsync<OperationCanceledException>(async () => await Administration.ForceReleaseAsync("document:42", canceled));
 
         lease.ThrowIfLost();
     }

@@ -16,7 +16,10 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
         ILockProvider GetProvider(int flow) => flow % providers == 0 ? Locks : OtherLocks;
         var flows = await Task.WhenAll(Enumerable.Range(0, length).Select(index => HoldAsync(GetProvider(index).Mutex($"lock:{index}"))));
 
-        var victims = await VictimsAsync([.. flows.Select((flow, index) => FinishAsync(flow, GetProvider(index).Mutex($"lock:{(index + 1) % length}")))]);
+        Task<LockDeadlockException?> WaitForNextLockAsync(HoldingFlow<ILockLease> flow, int index) =>
+            WaitAndReleaseAsync(flow, GetProvider(index).Mutex($"lock:{(index + 1) % length}"));
+
+        var victims = await GetVictimsAsync([.. flows.Select(WaitForNextLockAsync)]);
 
         var cycle = victims.ShouldHaveSingleItem().Cycle;
         cycle.Count.ShouldBe(length);
@@ -32,13 +35,13 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
         var trying = await HoldAsync(Locks.Mutex("a"));
         var other = await HoldAsync(OtherLocks.Mutex("b"));
         var attempt = trying.Start(() => (wantsMultiple ? Locks.AllOf("b", "c") : Locks.Mutex("b")).TryAcquireAsync(LongWait));
-        await PassDetectionIntervalsAsync();
-        var younger = FinishAsync(other, OtherLocks.Mutex("a"));
+        await AdvanceDetectionIntervalsAsync();
+        var younger = WaitAndReleaseAsync(other, OtherLocks.Mutex("a"));
 
-        (await PassUntilAsync(attempt)).ShouldBeNull();
+        (await AdvanceUntilAsync(attempt)).ShouldBeNull();
 
         await trying.DisposeAsync();
-        (await VictimsAsync(younger)).ShouldBeEmpty();
+        (await GetVictimsAsync(younger)).ShouldBeEmpty();
     }
 
     [TimedFact]
@@ -52,8 +55,8 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
         var second = await HoldAsync(OtherLocks.Mutex("b"));
         var behind = await HoldAsync(Locks.Mutex("c"));
 
-        var victims = await VictimsAsync(
-            FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, OtherLocks.Mutex("a")), FinishAsync(behind, Locks.Mutex("a")));
+        var victims = await GetVictimsAsync(
+            WaitAndReleaseAsync(first, Locks.Mutex("b")), WaitAndReleaseAsync(second, OtherLocks.Mutex("a")), WaitAndReleaseAsync(behind, Locks.Mutex("a")));
 
         victims.ShouldHaveSingleItem().Cycle.SelectMany(wait => wait.Holds).ShouldBe(["a", "b"], ignoreOrder: true);
     }
@@ -64,12 +67,12 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
         var first = await HoldAsync(Locks.Mutex("a"));
         var second = await HoldAsync(OtherLocks.Mutex("b"));
         var working = await HoldAsync(Locks.Mutex("c"));
-        Task<LockDeadlockException?>[] waits = [FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, OtherLocks.Mutex("c"))];
+        Task<LockDeadlockException?>[] waits = [WaitAndReleaseAsync(first, Locks.Mutex("b")), WaitAndReleaseAsync(second, OtherLocks.Mutex("c"))];
 
-        await PassDetectionIntervalsAsync();
+        await AdvanceDetectionIntervalsAsync();
         await working.DisposeAsync();
 
-        (await VictimsAsync(waits)).ShouldBeEmpty();
+        (await GetVictimsAsync(waits)).ShouldBeEmpty();
     }
 
     [TimedFact]
@@ -80,7 +83,7 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
 
         var wait = waiting.Start(() => Locks.Mutex("b").AcquireAsync(ShortWait));
 
-        (await Should.ThrowAsync<LockConflictException>(PassUntilAsync(wait))).ShouldBeOfType<LockConflictException>();
+        (await Should.ThrowAsync<LockConflictException>(AdvanceUntilAsync(wait))).ShouldBeOfType<LockConflictException>();
     }
 
     [TimedFact]
@@ -94,7 +97,7 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
             return await locks.Mutex($"lock:{1 - own}").TryRunAsync(Timeout.InfiniteTimeSpan, (_, _) => Task.CompletedTask, ct);
         });
 
-        (await PassUntilAsync(Task.WhenAll(RunAsync(Locks, 0), RunAsync(OtherLocks, 1)))).ShouldBe([true, false], ignoreOrder: true);
+        (await AdvanceUntilAsync(Task.WhenAll(RunAsync(Locks, 0), RunAsync(OtherLocks, 1)))).ShouldBe([true, false], ignoreOrder: true);
     }
 
     [TimedFact]
@@ -103,7 +106,7 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
         var both = await HoldAsync(Locks.AllOf("a", "b"));
         var other = await HoldAsync(OtherLocks.Mutex("c"));
 
-        (await VictimsAsync(FinishAsync(both, Locks.Mutex("c")), FinishAsync(other, OtherLocks.Mutex("b")))).ShouldHaveSingleItem();
+        (await GetVictimsAsync(WaitAndReleaseAsync(both, Locks.Mutex("c")), WaitAndReleaseAsync(other, OtherLocks.Mutex("b")))).ShouldHaveSingleItem();
     }
 
     [TimedFact]
@@ -114,7 +117,7 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
         Task<bool> WorkAsync(string name) => Locks.Mutex(name).TryRunAsync(LongWait, (_, _) => Task.CompletedTask);
         var tasks = Task.WhenAll(WorkAsync("a"), WorkAsync("b"), WorkAsync("a"));
 
-        await PassDetectionIntervalsAsync();
+        await AdvanceDetectionIntervalsAsync();
         await a.DisposeAsync();
         await b.DisposeAsync();
 

@@ -17,10 +17,10 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     {
         var older = await HoldAsync(Locks.Lock(held, "a"));
         var younger = await HoldAsync(OtherLocks.Lock(held, "b"));
-        var first = FinishAsync(older, Locks.Lock(wanted, "b", new LeaseOptions { Owner = "billing" }));
-        await ListedAsync(1);
+        var first = WaitAndReleaseAsync(older, Locks.Lock(wanted, "b", new LeaseOptions { Owner = "billing" }));
+        await WaitUntilListedAsync(1);
 
-        var victim = (await VictimsAsync(first, FinishAsync(younger, OtherLocks.Lock(wanted, "a")))).ShouldHaveSingleItem();
+        var victim = (await GetVictimsAsync(first, WaitAndReleaseAsync(younger, OtherLocks.Lock(wanted, "a")))).ShouldHaveSingleItem();
 
         victim.Name.Value.ShouldBe("a");
         victim.Message.ShouldBe(
@@ -31,20 +31,20 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     [TimedFact]
     public async Task Administration_lists_a_wait_and_its_holders_until_the_wait_completes()
     {
-        const string odd = "a \"b\" {c} \\ ü 😀";
-        var waiting = await HoldAsync(Locks.Mutex(odd));
+        const string specialName = "a \"b\" {c} \\ ü 😀";
+        var waiting = await HoldAsync(Locks.Mutex(specialName));
         var working = await HoldAsync(OtherLocks.Mutex("b"));
-        var finished = FinishAsync(waiting, Locks.Mutex("b", new LeaseOptions { Owner = odd }));
+        var finished = WaitAndReleaseAsync(waiting, Locks.Mutex("b", new LeaseOptions { Owner = specialName }));
 
-        var wait = (await ListedAsync(1))[0];
+        var wait = (await WaitUntilListedAsync(1))[0];
 
-        (wait.Name.Value, wait.Owner, wait.ProcessId).ShouldBe(("b", odd, Environment.ProcessId));
-        wait.Holds.ShouldBe([odd]);
+        (wait.Name.Value, wait.Owner, wait.ProcessId).ShouldBe(("b", specialName, Environment.ProcessId));
+        wait.Holds.ShouldBe([specialName]);
         wait.Waited.ShouldBeGreaterThanOrEqualTo(SearchAfter);
         wait.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(working.Lease.LeaseId);
         await working.DisposeAsync();
-        (await VictimsAsync(finished)).ShouldBeEmpty();
-        await ListedAsync(0);
+        (await GetVictimsAsync(finished)).ShouldBeEmpty();
+        await WaitUntilListedAsync(0);
     }
 
     [TimedFact]
@@ -53,9 +53,10 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         var reading = await HoldAsync(Locks.ReadLock("catalog"));
         var other = await HoldAsync(OtherLocks.Mutex("a"));
         var writer = Locks.WriteLock("catalog").TryRunAsync(LongWait, (_, _) => Task.CompletedTask);
-        await PassUntilAsync(async () => await Administration.FindAsync("catalog") is { Waiters: 1 }, "the writer waits");
+        await AdvanceUntilAsync(async () => await Administration.FindAsync("catalog") is { Waiters: 1 }, "the writer waits");
 
-        (await VictimsAsync(FinishAsync(reading, Locks.Mutex("a")), FinishAsync(other, OtherLocks.ReadLock("catalog")))).ShouldHaveSingleItem();
+        (await GetVictimsAsync(WaitAndReleaseAsync(reading, Locks.Mutex("a")), WaitAndReleaseAsync(other, OtherLocks.ReadLock("catalog"))))
+            .ShouldHaveSingleItem();
         (await writer.WithTestTimeout()).ShouldBeTrue();
     }
 
@@ -65,12 +66,13 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         var first = await HoldAsync(Locks.Semaphore("smtp", 2));
         var second = await HoldAsync(Locks.Semaphore("smtp", 2));
         var other = await HoldAsync(OtherLocks.Mutex("a"));
-        Task<LockDeadlockException?>[] earlier = [FinishAsync(first, Locks.Mutex("a")), FinishAsync(other, OtherLocks.Semaphore("smtp", 2))];
-        await ListedAsync(2);
-        await PassDetectionIntervalsAsync();
+        Task<LockDeadlockException?>[] previousWaits =
+            [WaitAndReleaseAsync(first, Locks.Mutex("a")), WaitAndReleaseAsync(other, OtherLocks.Semaphore("smtp", 2))];
+        await WaitUntilListedAsync(2);
+        await AdvanceDetectionIntervalsAsync();
 
-        (await VictimsAsync(FinishAsync(second, Locks.Mutex("a")))).ShouldHaveSingleItem();
-        (await VictimsAsync(earlier)).ShouldBeEmpty();
+        (await GetVictimsAsync(WaitAndReleaseAsync(second, Locks.Mutex("a")))).ShouldHaveSingleItem();
+        (await GetVictimsAsync(previousWaits)).ShouldBeEmpty();
     }
 
     [TimedFact]
@@ -81,10 +83,10 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         await using var second = await slots.AcquireAsync(LongWait);
         var third = slots.TryAcquireAsync(LongWait).AsTask();
 
-        await PassDetectionIntervalsAsync();
+        await AdvanceDetectionIntervalsAsync();
         await first.DisposeAsync();
 
-        await using var granted = (await third.WithTestTimeout()).ShouldNotBeNull();
+        await using var thirdLease = (await third.WithTestTimeout()).ShouldNotBeNull();
     }
 
     [TimedFact]
@@ -94,7 +96,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
 
         var work = slot.RunAsync((_, ct) => slot.AcquireAsync(LongWait, ct).AsTask());
 
-        (await Should.ThrowAsync<LockDeadlockException>(PassUntilAsync(work))).Cycle.ShouldHaveSingleItem();
+        (await Should.ThrowAsync<LockDeadlockException>(AdvanceUntilAsync(work))).Cycle.ShouldHaveSingleItem();
     }
 
     [TimedFact]
@@ -103,9 +105,9 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         var upgrading = await HoldAsync(Locks.ReadLock("catalog"));
         var other = await HoldAsync(OtherLocks.ReadLock("catalog"));
         var upgrade = upgrading.Start(() => upgrading.Lease.TryUpgradeAsync(LongWait));
-        await ListedAsync(1);
+        await WaitUntilListedAsync(1);
 
-        await PassDetectionIntervalsAsync();
+        await AdvanceDetectionIntervalsAsync();
         await other.DisposeAsync();
 
         await using var writer = (await upgrade.WithTestTimeout()).ShouldNotBeNull();
@@ -116,13 +118,13 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     {
         var upgrading = await HoldAsync(Locks.AllOf(Locks.ReadLock("catalog"), Locks.Mutex("a")));
         var other = await HoldAsync(OtherLocks.ReadLock("catalog"));
-        var first = FinishAsync(other, OtherLocks.Mutex("a"));
-        await ListedAsync(1);
+        var first = WaitAndReleaseAsync(other, OtherLocks.Mutex("a"));
+        await WaitUntilListedAsync(1);
 
-        (await PassUntilAsync(upgrading.Start(() => upgrading.Lease.Parts[0].TryUpgradeAsync(Timeout.InfiniteTimeSpan)))).ShouldBeNull();
+        (await AdvanceUntilAsync(upgrading.Start(() => upgrading.Lease.Parts[0].TryUpgradeAsync(Timeout.InfiniteTimeSpan)))).ShouldBeNull();
 
         (await upgrading.Lease.ReleaseAsync()).ShouldBeTrue();
-        (await VictimsAsync(first)).ShouldBeEmpty();
+        (await GetVictimsAsync(first)).ShouldBeEmpty();
     }
 
     [TimedFact]
@@ -132,7 +134,8 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         var writing = await HoldingFlow.StartAsync<ILockLease>(() => reader.Lease.TryUpgradeAsync(LongWait)!);
         var other = await HoldAsync(OtherLocks.Mutex("a"));
 
-        (await VictimsAsync(FinishAsync(writing, Locks.Mutex("a")), FinishAsync(other, OtherLocks.ReadLock("catalog")))).ShouldHaveSingleItem();
+        (await GetVictimsAsync(WaitAndReleaseAsync(writing, Locks.Mutex("a")), WaitAndReleaseAsync(other, OtherLocks.ReadLock("catalog"))))
+            .ShouldHaveSingleItem();
     }
 
     [TimedFact]
@@ -141,14 +144,14 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         var working = await HoldAsync(OtherLocks.Mutex("b"));
         var other = await HoldAsync(OtherLocks.Mutex("c"));
         var all = Locks.AllOf("a", "b", "c").AcquireAsync(LongWait).AsTask();
-        (await ListedAsync(1))[0].Holds.ShouldBe(["a"]);
-        var second = FinishAsync(other, OtherLocks.Mutex("a"));
-        await ListedAsync(2);
+        (await WaitUntilListedAsync(1))[0].Holds.ShouldBe(["a"]);
+        var second = WaitAndReleaseAsync(other, OtherLocks.Mutex("a"));
+        await WaitUntilListedAsync(2);
 
         await working.DisposeAsync();
 
-        (await Should.ThrowAsync<LockDeadlockException>(PassUntilAsync(all))).Name.Value.ShouldBe("c");
-        (await VictimsAsync(second)).ShouldBeEmpty();
+        (await Should.ThrowAsync<LockDeadlockException>(AdvanceUntilAsync(all))).Name.Value.ShouldBe("c");
+        (await GetVictimsAsync(second)).ShouldBeEmpty();
         (await Administration.FindAsync("b")).ShouldBeNull();
     }
 
@@ -157,12 +160,12 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     {
         var waiting = await HoldAsync(Locks.Mutex("a"));
         var working = await HoldAsync(OtherLocks.Mutex("lock:99"));
-        var finished = FinishAsync(waiting, Locks.AllOf([.. Enumerable.Range(0, 100).Select(index => Locks.Mutex($"lock:{index}"))]));
+        var finished = WaitAndReleaseAsync(waiting, Locks.AllOf([.. Enumerable.Range(0, 100).Select(index => Locks.Mutex($"lock:{index}"))]));
 
-        (await ListedAsync(1))[0].Holds.Count.ShouldBe(100);
+        (await WaitUntilListedAsync(1))[0].Holds.Count.ShouldBe(100);
 
         await working.DisposeAsync();
-        (await VictimsAsync(finished)).ShouldBeEmpty();
+        (await GetVictimsAsync(finished)).ShouldBeEmpty();
     }
 
     [TimedFact]
@@ -171,10 +174,10 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         await using var session = await Locks.OpenSessionAsync();
         var inSession = await HoldAsync(session.Mutex("a"));
         var other = await HoldAsync(OtherLocks.Mutex("b"));
-        var first = FinishAsync(other, OtherLocks.Mutex("a"));
-        await ListedAsync(1);
+        var first = WaitAndReleaseAsync(other, OtherLocks.Mutex("a"));
+        await WaitUntilListedAsync(1);
 
-        (await VictimsAsync(first, FinishAsync(inSession, session.Mutex("b")))).ShouldHaveSingleItem().Name.Value.ShouldBe("b");
+        (await GetVictimsAsync(first, WaitAndReleaseAsync(inSession, session.Mutex("b")))).ShouldHaveSingleItem().Name.Value.ShouldBe("b");
         session.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 }

@@ -9,13 +9,14 @@ public abstract class DeadlockSteps(ProviderFixture fixture, DeadlockOptions? op
 {
     protected static readonly TimeSpan SearchAfter = TimeSpan.FromMilliseconds(50);
 
-    protected static Task<HoldingFlow<ILockLease>> HoldAsync(IDistributedLock distributedLock) => HoldingFlow.StartAsync(() => distributedLock.AcquireAsync(LongWait));
+    protected static Task<HoldingFlow<ILockLease>> HoldAsync(IDistributedLock distributedLock) =>
+        HoldingFlow.StartAsync(() => distributedLock.AcquireAsync(LongWait));
 
     /// <summary>
     /// Makes the flow wait for another lock and then release all its locks. Returns the exception if the wait failed with a deadlock, or null
     /// otherwise.
     /// </summary>
-    protected static async Task<LockDeadlockException?> FinishAsync(HoldingFlow<ILockLease> flow, IDistributedLock wanted, TimeSpan? wait = null)
+    protected static async Task<LockDeadlockException?> WaitAndReleaseAsync(HoldingFlow<ILockLease> flow, IDistributedLock wanted, TimeSpan? wait = null)
     {
         await using var held = flow;
         try
@@ -31,13 +32,13 @@ public abstract class DeadlockSteps(ProviderFixture fixture, DeadlockOptions? op
     }
 
     /// <summary>Advances time until the task completes.</summary>
-    protected async Task<T> PassUntilAsync<T>(Task<T> task)
+    protected async Task<T> AdvanceUntilAsync<T>(Task<T> task)
     {
-        await PassUntilAsync(() => Task.FromResult(task.IsCompleted), "the waits have completed");
+        await AdvanceUntilAsync(() => Task.FromResult(task.IsCompleted), "the waits have completed");
         return await task;
     }
 
-    protected Task PassUntilAsync(Func<Task<bool>> condition, string description, TimeSpan? within = null) => Eventually.BecomesTrueAsync(
+    protected Task AdvanceUntilAsync(Func<Task<bool>> condition, string description, TimeSpan? within = null) => Eventually.BecomesTrueAsync(
         async () =>
         {
             await Provider.PassAsync(SearchAfter);
@@ -46,28 +47,45 @@ public abstract class DeadlockSteps(ProviderFixture fixture, DeadlockOptions? op
         description,
         within);
 
-    protected async Task<LockDeadlockException[]> VictimsAsync(params Task<LockDeadlockException?>[] flows) =>
-        [.. (await PassUntilAsync(Task.WhenAll(flows))).OfType<LockDeadlockException>()];
+    /// <summary>Advances time until all flows have completed, and returns the deadlock exceptions that they caught.</summary>
+    protected async Task<LockDeadlockException[]> GetVictimsAsync(params Task<LockDeadlockException?>[] flows)
+    {
+        var results = await AdvanceUntilAsync(Task.WhenAll(flows));
+        return [.. results.OfType<LockDeadlockException>()];
+    }
 
     protected async Task TenOpposingTransfersShouldFinishAsync()
     {
         // Hold both accounts at first, so that the transfers start together.
         var start = await HoldAsync(Locks.AllOf("account:0", "account:1"));
-        var transfers = Task.WhenAll(Enumerable.Range(0, 10).Select(index => Repository.Tests.Snippets.Deadlocks.TransferAsync(
-            index < 5 ? Locks : OtherLocks, $"account:{index % 2}", $"account:{1 - (index % 2)}", () => Task.Delay(5), CancellationToken.None)));
-        await PassDetectionIntervalsAsync();
+        var transfers = Task.WhenAll(Enumerable.Range(0, 10).Select(index =>
+        {
+            var locks = index < 5 ? Locks : OtherLocks;
+            var source = $"account:{index % 2}";
+            var target = $"account:{1 - (index % 2)}";
+            return Repository.Tests.Snippets.Deadlocks.TransferAsync(locks, source, target, () => Task.Delay(5), CancellationToken.None);
+        }));
+        await AdvanceDetectionIntervalsAsync();
         await start.DisposeAsync();
 
-        await PassUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have completed");
+        await AdvanceUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have completed");
         await transfers;
     }
 
-    protected async Task<IReadOnlyList<LockWait>> ListedAsync(int count)
+    /// <summary>Advances time until the administration lists the specified number of waits, and returns them.</summary>
+    protected async Task<IReadOnlyList<LockWait>> WaitUntilListedAsync(int count)
     {
         IReadOnlyList<LockWait> waits = [];
-        await PassUntilAsync(async () => (waits = await OtherAdministration.ListWaitsAsync()).Count == count, $"{count} waits are listed");
+        await AdvanceUntilAsync(
+            async () =>
+            {
+                waits = await OtherAdministration.ListWaitsAsync();
+                return waits.Count == count;
+            },
+            $"{count} waits are listed");
         return waits;
     }
 
-    protected Task PassDetectionIntervalsAsync() => Provider.PassAsync(8 * SearchAfter);
+    /// <summary>Advances time by multiple detection intervals.</summary>
+    protected Task AdvanceDetectionIntervalsAsync() => Provider.PassAsync(8 * SearchAfter);
 }

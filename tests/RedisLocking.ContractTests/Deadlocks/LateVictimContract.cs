@@ -11,29 +11,29 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     {
         var passing = await HoldAsync(Locks.Mutex("a"));
         var other = await HoldAsync(OtherLocks.Mutex("b"));
-        Task<LockDeadlockException?>[] waits = [FinishAsync(passing, Locks.Mutex("b")), FinishAsync(other, OtherLocks.Mutex("a"))];
-        await PassUntilFoundAsync();
+        Task<LockDeadlockException?>[] waits = [WaitAndReleaseAsync(passing, Locks.Mutex("b")), WaitAndReleaseAsync(other, OtherLocks.Mutex("a"))];
+        await AdvanceUntilCycleIsDetectedAsync();
 
         // Simulate a release by a task that received the lease, or by the flow itself if it hasn't awaited its request.
         await passing.Lease.DisposeAsync();
 
-        (await VictimsAsync(waits)).ShouldBeEmpty();
+        (await GetVictimsAsync(waits)).ShouldBeEmpty();
     }
 
     [TimedFact]
     public async Task Reader_behind_a_writer_that_cancels_is_not_a_victim()
     {
-        using var givesUp = new CancellationTokenSource();
+        using var writerCancellation = new CancellationTokenSource();
         var reading = await HoldAsync(Locks.ReadLock("catalog"));
         var other = await HoldAsync(OtherLocks.Mutex("a"));
-        var writer = Locks.WriteLock("catalog").TryRunAsync(LongWait, (_, _) => Task.CompletedTask, givesUp.Token);
-        await PassUntilAsync(async () => await Administration.FindAsync("catalog") is { Waiters: 1 }, "the writer waits");
-        Task<LockDeadlockException?>[] waits = [FinishAsync(reading, Locks.Mutex("a")), FinishAsync(other, OtherLocks.ReadLock("catalog"))];
-        await PassUntilFoundAsync();
+        var writer = Locks.WriteLock("catalog").TryRunAsync(LongWait, (_, _) => Task.CompletedTask, writerCancellation.Token);
+        await AdvanceUntilAsync(async () => await Administration.FindAsync("catalog") is { Waiters: 1 }, "the writer waits");
+        Task<LockDeadlockException?>[] waits = [WaitAndReleaseAsync(reading, Locks.Mutex("a")), WaitAndReleaseAsync(other, OtherLocks.ReadLock("catalog"))];
+        await AdvanceUntilCycleIsDetectedAsync();
 
-        await givesUp.CancelAsync();
+        await writerCancellation.CancelAsync();
 
-        (await VictimsAsync(waits)).ShouldBeEmpty();
+        (await GetVictimsAsync(waits)).ShouldBeEmpty();
         await Should.ThrowAsync<OperationCanceledException>(writer);
     }
 
@@ -43,13 +43,13 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         var trying = await HoldAsync(Locks.Mutex("a"));
         var other = await HoldAsync(OtherLocks.Mutex("b"));
         var attempt = trying.Start(() => Locks.Mutex("b").TryAcquireAsync(TimeSpan.FromSeconds(3)));
-        await PassDetectionIntervalsAsync();
-        var younger = FinishAsync(other, OtherLocks.Mutex("a"));
+        await AdvanceDetectionIntervalsAsync();
+        var younger = WaitAndReleaseAsync(other, OtherLocks.Mutex("a"));
 
-        (await PassUntilAsync(attempt)).ShouldBeNull();
+        (await AdvanceUntilAsync(attempt)).ShouldBeNull();
 
         await trying.DisposeAsync();
-        (await VictimsAsync(younger)).ShouldBeEmpty();
+        (await GetVictimsAsync(younger)).ShouldBeEmpty();
     }
 
     [TimedFact]
@@ -58,7 +58,8 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         var first = await HoldAsync(Locks.Mutex("a"));
         var second = await HoldAsync(OtherLocks.Mutex("b"));
 
-        var victims = await VictimsAsync(FinishAsync(first, Locks.Mutex("b"), TimeSpan.FromSeconds(10)), FinishAsync(second, OtherLocks.Mutex("a")));
+        var victims = await GetVictimsAsync(
+            WaitAndReleaseAsync(first, Locks.Mutex("b"), TimeSpan.FromSeconds(10)), WaitAndReleaseAsync(second, OtherLocks.Mutex("a")));
 
         var victim = victims.ShouldHaveSingleItem().Cycle[0];
         victim.Name.Value.ShouldBe("b");
@@ -79,16 +80,16 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         var second = await HoldAsync(Locks.Mutex("b"));
         var behind = await HoldAsync(Locks.Mutex("c"));
         Task<LockDeadlockException?>[] waits =
-            [FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, Locks.Mutex("a")), FinishAsync(behind, Locks.Mutex("b"))];
-        await ListedAsync(3);
+            [WaitAndReleaseAsync(first, Locks.Mutex("b")), WaitAndReleaseAsync(second, Locks.Mutex("a")), WaitAndReleaseAsync(behind, Locks.Mutex("b"))];
+        await WaitUntilListedAsync(3);
 
         var waiting = OtherLocks.AllOf([.. names.Select(name => OtherLocks.Mutex(name))]).AcquireAsync(TimeSpan.FromSeconds(3)).AsTask();
 
-        var deadlock = await Should.ThrowAsync<LockDeadlockException>(PassUntilAsync(waiting));
+        var deadlock = await Should.ThrowAsync<LockDeadlockException>(AdvanceUntilAsync(waiting));
         (deadlock.Name.Value, deadlock.IsVictim).ShouldBe((names[0], false));
         deadlock.Cycle.Select(wait => wait.Name.Value).ShouldBe(["a", "b"], ignoreOrder: true);
         await first.Lease.DisposeAsync();
-        (await VictimsAsync(waits)).ShouldBeEmpty();
+        (await GetVictimsAsync(waits)).ShouldBeEmpty();
     }
 
     [TimedFact]
@@ -97,14 +98,14 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         await using var busy = await HoldAsync(Locks.Semaphore("permits", 2));
         var first = await HoldAsync(Locks.AllOf(Locks.Mutex("a"), Locks.Semaphore("permits", 2)));
         var second = await HoldAsync(Locks.Mutex("b"));
-        Task<LockDeadlockException?>[] waits = [FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, Locks.Mutex("a"))];
-        await ListedAsync(2);
+        Task<LockDeadlockException?>[] waits = [WaitAndReleaseAsync(first, Locks.Mutex("b")), WaitAndReleaseAsync(second, Locks.Mutex("a"))];
+        await WaitUntilListedAsync(2);
 
         var waiting = OtherLocks.Semaphore("permits", 2).AcquireAsync(TimeSpan.FromSeconds(2)).AsTask();
 
-        (await Should.ThrowAsync<LockConflictException>(PassUntilAsync(waiting))).ShouldBeOfType<LockConflictException>();
+        (await Should.ThrowAsync<LockConflictException>(AdvanceUntilAsync(waiting))).ShouldBeOfType<LockConflictException>();
         await first.Lease.DisposeAsync();
-        (await VictimsAsync(waits)).ShouldBeEmpty();
+        (await GetVictimsAsync(waits)).ShouldBeEmpty();
     }
 
     [TimedFact]
@@ -115,7 +116,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         var wait = TimeSpan.FromSeconds(4);
         Task<ILockLease>[] waits = [first.Start(() => Locks.Mutex("b").AcquireAsync(wait)), second.Start(() => OtherLocks.Mutex("a").AcquireAsync(wait))];
 
-        var deadlocks = await PassUntilAsync(Task.WhenAll(waits.Select(task => Should.ThrowAsync<LockDeadlockException>(task))));
+        var deadlocks = await AdvanceUntilAsync(Task.WhenAll(waits.Select(task => Should.ThrowAsync<LockDeadlockException>(task))));
 
         deadlocks.ShouldContain(deadlock => !deadlock.IsVictim);
     }
@@ -123,17 +124,17 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     [TimedTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_retry_loop_of_the_second_release_finishes_two_transfers_each_way(bool isInOneProcess)
+    public async Task Retry_loop_of_the_second_release_finishes_two_transfers_in_each_direction(bool isInOneProcess)
     {
         var start = await HoldAsync(Locks.AllOf("a", "b"));
-        var back = isInOneProcess ? Locks : OtherLocks;
+        var reverseLocks = isInOneProcess ? Locks : OtherLocks;
         var holders = 0;
         var bothHold = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var transfers = Task.WhenAll(
-            TransferAsync(Locks, "a", "b"), TransferAsync(Locks, "a", "b"), TransferAsync(back, "b", "a"), TransferAsync(back, "b", "a"));
+            TransferAsync(Locks, "a", "b"), TransferAsync(Locks, "a", "b"), TransferAsync(reverseLocks, "b", "a"), TransferAsync(reverseLocks, "b", "a"));
         await start.DisposeAsync();
 
-        await PassUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have completed", within: TimeSpan.FromMinutes(2));
+        await AdvanceUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have completed", within: TimeSpan.FromMinutes(2));
         await transfers;
 
         async Task TransferAsync(ILockProvider locks, string from, string to)
@@ -145,7 +146,8 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
                 try
                 {
                     await using var first = await locks.Mutex(from).AcquireAsync(wait);
-                    if (Interlocked.Increment(ref holders) == 2)
+                    var holderCount = Interlocked.Increment(ref holders);
+                    if (holderCount == 2)
                         bothHold.SetResult();
                     await bothHold.Task;
                     await using var second = await locks.Mutex(to).AcquireAsync(wait);
@@ -159,9 +161,9 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         }
     }
 
-    private async Task PassUntilFoundAsync()
+    private async Task AdvanceUntilCycleIsDetectedAsync()
     {
-        await ListedAsync(2);
-        await PassDetectionIntervalsAsync();
+        await WaitUntilListedAsync(2);
+        await AdvanceDetectionIntervalsAsync();
     }
 }

@@ -29,7 +29,7 @@ public sealed class VictimTimeTests
 
         (await Should.ThrowAsync<LockDeadlockException>(younger.WithTestTimeout())).Cycle[0].Waited.ShouldBe(TimeSpan.FromMilliseconds(dueMilliseconds));
         await second.DisposeAsync();
-        await using var granted = await older.WithTestTimeout();
+        await using var lease = await older.WithTestTimeout();
         time.ArmedTimers.ShouldBe(0);
     }
 }

@@ -4,12 +4,12 @@ namespace RedisLocking.ContractTests.DetachedLeases;
 
 public abstract partial class DetachedLeaseContract<TFixture>
 {
-    private IDistributedLock OneOfEach => Locks.AllOf(Locks.WriteLock("b"), Locks.Mutex("a"), Locks.ReadLock("c"), Locks.Semaphore("d", 3));
+    private IDistributedLock OneLockOfEachKind => Locks.AllOf(Locks.WriteLock("b"), Locks.Mutex("a"), Locks.ReadLock("c"), Locks.Semaphore("d", 3));
 
     [Fact]
     public async Task Multiple_locks_are_detached_under_one_handle()
     {
-        var lease = await OneOfEach.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await OneLockOfEachKind.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var handle = await lease.DetachAsync(LongTtl).WithTestTimeout();
 
         var detached = OtherLocks.Attach(handle);
@@ -27,13 +27,14 @@ public abstract partial class DetachedLeaseContract<TFixture>
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await ShouldBeInvalidAsync(detached);
-        await using var next = await OneOfEach.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var next = await OneLockOfEachKind.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [Fact]
     public async Task Multiple_detached_locks_can_be_held_and_detached_again_with_the_same_handle()
     {
-        var handle = await (await OneOfEach.AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
+        var original = await OneLockOfEachKind.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await original.DetachAsync(LongTtl).WithTestTimeout();
 
         var held = await OtherLocks.Attach(handle).HoldAsync().WithTestTimeout();
         held.Parts.Select(part => part.Name.Value).ShouldBe(["b", "a", "c", "d"]);
@@ -47,7 +48,8 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [Fact]
     public async Task Composite_detached_lease_is_lost_when_one_of_its_locks_is_revoked()
     {
-        var handle = await (await OneOfEach.AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
+        var original = await OneLockOfEachKind.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await original.DetachAsync(LongTtl).WithTestTimeout();
         var detached = Locks.Attach(handle);
 
         (await OtherAdministration.ForceReleaseAsync("a").WithTestTimeout()).ShouldNotBeNull();
@@ -57,19 +59,19 @@ public abstract partial class DetachedLeaseContract<TFixture>
         (await Should.ThrowAsync<LockLostException>(() => detached.HoldAsync().WithTestTimeout())).Name.ShouldBe(new LockName("a"));
         (await detached.Parts[0].CheckAsync().WithTestTimeout()).ShouldNotBeNull(); // The remaining parts must be released through the handle.
         (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
-        await using var next = await OneOfEach.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var next = await OneLockOfEachKind.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [Fact]
     public async Task Composite_lease_with_a_lost_part_cannot_be_detached_and_leaves_no_lock_held()
     {
-        var lease = await OneOfEach.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await OneLockOfEachKind.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await OtherAdministration.ForceReleaseAsync("a").WithTestTimeout();
         await lease.Lost.WaitForCancellationAsync();
 
         await Should.ThrowAsync<LockLostException>(() => lease.DetachAsync(LongTtl).WithTestTimeout());
         await lease.DisposeAsync();
 
-        await using var next = await OneOfEach.AcquireAsync(LongWait).WithTestTimeout();
+        await using var next = await OneLockOfEachKind.AcquireAsync(LongWait).WithTestTimeout();
     }
 }

@@ -33,7 +33,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detached = OtherLocks.Attach(await lease.DetachAsync(ttl).WithTestTimeout());
 
-        for (var beat = 0; beat < 3; beat++)
+        for (var renewal = 0; renewal < 3; renewal++)
         {
             await Provider.PassAsync(0.5 * ttl);
             (await detached.RenewAsync().WithTestTimeout()).ShouldBeTrue();
@@ -75,13 +75,14 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [Fact]
     public async Task Detached_lease_calls_with_a_canceled_token_have_no_effect()
     {
-        var detached = Locks.Attach(await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout());
-        var cancelled = new CancellationToken(canceled: true);
+        var lease = await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var detached = Locks.Attach(await lease.DetachAsync(LongTtl).WithTestTimeout());
+        var canceled = new CancellationToken(canceled: true);
 
-        await Should.ThrowAsync<OperationCanceledException>(() => detached.CheckAsync(cancelled).WithTestTimeout());
-        await Should.ThrowAsync<OperationCanceledException>(() => detached.RenewAsync(cancelled).WithTestTimeout());
-        await Should.ThrowAsync<OperationCanceledException>(() => detached.ReleaseAsync(cancelled).WithTestTimeout());
-        await Should.ThrowAsync<OperationCanceledException>(() => detached.HoldAsync(cancelled).WithTestTimeout());
+        await Should.ThrowAsync<OperationCanceledException>(() => detached.CheckAsync(canceled).WithTestTimeout());
+        await Should.ThrowAsync<OperationCanceledException>(() => detached.RenewAsync(canceled).WithTestTimeout());
+        await Should.ThrowAsync<OperationCanceledException>(() => detached.ReleaseAsync(canceled).WithTestTimeout());
+        await Should.ThrowAsync<OperationCanceledException>(() => detached.HoldAsync(canceled).WithTestTimeout());
 
         (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }

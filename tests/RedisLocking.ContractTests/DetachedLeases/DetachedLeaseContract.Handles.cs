@@ -8,7 +8,8 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [Fact]
     public async Task Invalid_or_truncated_handle_is_rejected_without_appearing_in_the_message()
     {
-        var handle = await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
+        var original = await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await original.DetachAsync(LongTtl).WithTestTimeout();
 
         Should.Throw<ArgumentNullException>(() => Locks.Attach(null!)).ParamName.ShouldBe("handle");
         string[] invalidHandles =
@@ -33,8 +34,8 @@ public abstract partial class DetachedLeaseContract<TFixture>
         var lease = await Locks.Lock(kind, "document:42", new LeaseOptions { Owner = "ada" }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var handle = await lease.DetachAsync(LongTtl).WithTestTimeout();
 
-        await ShouldBeInvalidAsync(OtherLocks.Attach(HandleForger.OtherSecret(handle)));
-        await ShouldBeInvalidAsync(OtherLocks.Attach(HandleForger.OtherText(handle, "ada", "eve")));
+        await ShouldBeInvalidAsync(OtherLocks.Attach(HandleForger.AlterSecret(handle)));
+        await ShouldBeInvalidAsync(OtherLocks.Attach(HandleForger.ReplaceText(handle, "ada", "eve")));
 
         (await Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
@@ -43,10 +44,12 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [OfferedKinds]
     public async Task A_handle_of_one_lock_never_acts_on_another(HeldAs kind)
     {
-        var handle = await (await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
-        var other = await (await Locks.Lock(kind, "document:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
+        var original = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await original.DetachAsync(LongTtl).WithTestTimeout();
+        var otherLease = await Locks.Lock(kind, "document:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var other = await otherLease.DetachAsync(LongTtl).WithTestTimeout();
 
-        var forged = Locks.Attach(HandleForger.OtherText(handle, "document:42", "document:43"));
+        var forged = Locks.Attach(HandleForger.ReplaceText(handle, "document:42", "document:43"));
         forged.Name.ShouldBe(new LockName("document:43"));
         await ShouldBeInvalidAsync(forged);
 
@@ -61,7 +64,8 @@ public abstract partial class DetachedLeaseContract<TFixture>
     {
         await using var otherStore = CreateIsolatedProvider();
         await otherStore.ConnectAsync();
-        var foreign = await (await otherStore.Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
+        var foreignLease = await otherStore.Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var foreign = await foreignLease.DetachAsync(LongTtl).WithTestTimeout();
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await ShouldBeInvalidAsync(Locks.Attach(foreign));
@@ -74,11 +78,13 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [OfferedKinds]
     public async Task Successive_leases_of_a_lock_have_different_handles(HeldAs kind)
     {
-        var first = await (await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
+        var firstLease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var first = await firstLease.DetachAsync(LongTtl).WithTestTimeout();
         (await Locks.Attach(first).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
-        var second = await (await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
+        var secondLease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var second = await secondLease.DetachAsync(LongTtl).WithTestTimeout();
 
-        HandleForger.Secret(second).ShouldNotBe(HandleForger.Secret(first));
+        HandleForger.GetSecret(second).ShouldNotBe(HandleForger.GetSecret(first));
         Locks.Attach(second).FencingToken.ShouldBeGreaterThan(Locks.Attach(first).FencingToken);
         await ShouldBeInvalidAsync(Locks.Attach(first));
         (await Locks.Attach(second).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -87,7 +93,8 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [Fact]
     public async Task Attach_throws_after_the_provider_is_disposed()
     {
-        var handle = await (await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout();
+        var original = await Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await original.DetachAsync(LongTtl).WithTestTimeout();
         await Provider.DisposeLocksAsync();
 
         Should.Throw<ObjectDisposedException>(() => Locks.Attach(handle));

@@ -87,10 +87,12 @@ public abstract partial class DetachedLeaseContract<TFixture>
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var handle = await lease.DetachAsync(LongTtl).WithTestTimeout();
 
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(caller => Task.Run(() => UseAsync(caller % 2 == 0 ? Locks : OtherLocks)))).WithTestTimeout();
-        var released = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => Task.Run(() => Locks.Attach(handle).ReleaseAsync().AsTask()))).WithTestTimeout();
+        var callers = Enumerable.Range(0, 20).Select(caller => Task.Run(() => UseAsync(caller % 2 == 0 ? Locks : OtherLocks)));
+        await Task.WhenAll(callers).WithTestTimeout();
+        var releases = Enumerable.Range(0, 10).Select(_ => Task.Run(() => Locks.Attach(handle).ReleaseAsync().AsTask()));
+        var results = await Task.WhenAll(releases).WithTestTimeout();
 
-        released.Count(ours => ours).ShouldBe(1);
+        results.Count(wasReleased => wasReleased).ShouldBe(1);
         await using var next = await OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         async Task UseAsync(ILockProvider locks)

@@ -45,7 +45,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
         var forced = await Administration.ForceReleaseAsync("document:42").WithTestTimeout();
         var lost = await Should.ThrowAsync<LockLostException>(() => Locks.Attach(handle).HoldAsync().WithTestTimeout());
 
-        var secret = HandleForger.Secret(handle);
+        var secret = HandleForger.GetSecret(handle);
         string[] forms = [handle.Value, Convert.ToHexString(secret), Convert.ToBase64String(secret), Base64Url.EncodeToString(secret)];
         string[] shown =
         [

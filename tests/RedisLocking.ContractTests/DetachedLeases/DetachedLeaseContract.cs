@@ -77,7 +77,8 @@ public abstract partial class DetachedLeaseContract<TFixture>(TFixture fixture) 
 
         foreach (var ttl in new[] { TimeSpan.Zero, LeaseOptions.MinTtl - TimeSpan.FromTicks(1), LeaseOptions.MaxTtl + TimeSpan.FromTicks(1) })
             (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => lease.DetachAsync(ttl).WithTestTimeout())).ParamName.ShouldBe("ttl");
-        await Should.ThrowAsync<OperationCanceledException>(() => lease.DetachAsync(cancellationToken: new CancellationToken(canceled: true)).WithTestTimeout());
+        await Should.ThrowAsync<OperationCanceledException>(
+            () => lease.DetachAsync(cancellationToken: new CancellationToken(canceled: true)).WithTestTimeout());
 
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -97,7 +98,8 @@ public abstract partial class DetachedLeaseContract<TFixture>(TFixture fixture) 
     [Fact]
     public async Task Detached_reader_shares_the_lock_with_readers_and_blocks_writers()
     {
-        var detached = Locks.Attach(await (await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout());
+        var reader = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var detached = Locks.Attach(await reader.DetachAsync(LongTtl).WithTestTimeout());
         await using (await OtherLocks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
             (await OtherLocks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         var writer = OtherLocks.WriteLock("catalog").AcquireAsync(LongWait).AsTask();
@@ -110,7 +112,8 @@ public abstract partial class DetachedLeaseContract<TFixture>(TFixture fixture) 
     [Fact]
     public async Task Detached_permit_counts_toward_the_semaphore_limit()
     {
-        var detached = Locks.Attach(await (await Locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongTtl).WithTestTimeout());
+        var first = await Locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var detached = Locks.Attach(await first.DetachAsync(LongTtl).WithTestTimeout());
         await using var second = await OtherLocks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         (await OtherLocks.Semaphore("smtp", 2).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 

@@ -10,32 +10,36 @@ internal static class HandleForger
     private const int ChecksumBytes = 4;
     private const int SecretBytes = 16;
 
-    /// <summary>Returns the secret of the first lock in the handle, which follows the version and the length-prefixed kind.</summary>
-    public static byte[] Secret(LeaseHandle handle)
+    /// <summary>Returns the secret of the first lock in the handle.</summary>
+    public static byte[] GetSecret(LeaseHandle handle)
     {
-        var bytes = Payload(handle);
-        var start = 2 + bytes[1];
+        var bytes = DecodePayload(handle);
+        var start = GetSecretOffset(bytes);
         return bytes[start..(start + SecretBytes)];
     }
 
     /// <summary>Returns a copy of the handle with one bit of the secret flipped.</summary>
-    public static LeaseHandle OtherSecret(LeaseHandle handle)
+    public static LeaseHandle AlterSecret(LeaseHandle handle)
     {
-        var bytes = Payload(handle);
-        bytes[2 + bytes[1]] ^= 1;
-        return Sealed(bytes);
+        var bytes = DecodePayload(handle);
+        bytes[GetSecretOffset(bytes)] ^= 1;
+        return EncodeWithChecksum(bytes);
     }
 
     /// <summary>Returns a copy of the handle in which the name or owner is replaced with a string of the same length.</summary>
-    public static LeaseHandle OtherText(LeaseHandle handle, string text, string other)
+    public static LeaseHandle ReplaceText(LeaseHandle handle, string text, string replacement)
     {
-        var bytes = Payload(handle);
-        var at = bytes.AsSpan().IndexOf(Encoding.UTF8.GetBytes(text));
-        Encoding.UTF8.GetBytes(other).CopyTo(bytes, at);
-        return Sealed(bytes);
+        var bytes = DecodePayload(handle);
+        var offset = bytes.AsSpan().IndexOf(Encoding.UTF8.GetBytes(text));
+        Encoding.UTF8.GetBytes(replacement).CopyTo(bytes, offset);
+        return EncodeWithChecksum(bytes);
     }
 
-    private static byte[] Payload(LeaseHandle handle) => Base64Url.DecodeFromChars(handle.Value)[..^ChecksumBytes];
+    // The secret follows the version byte, the byte that contains the length of the lock kind, and the lock kind.
+    private static int GetSecretOffset(byte[] payload) => 2 + payload[1];
 
-    private static LeaseHandle Sealed(byte[] payload) => new(Base64Url.EncodeToString([.. payload, .. SHA256.HashData(payload).AsSpan(0, ChecksumBytes)]));
+    private static byte[] DecodePayload(LeaseHandle handle) => Base64Url.DecodeFromChars(handle.Value)[..^ChecksumBytes];
+
+    private static LeaseHandle EncodeWithChecksum(byte[] payload) =>
+        new(Base64Url.EncodeToString([.. payload, .. SHA256.HashData(payload).AsSpan(0, ChecksumBytes)]));
 }

@@ -25,12 +25,14 @@ public abstract partial class ElectionContract<TFixture>
     {
         (await Should.ThrowAsync<ArgumentException>(() => Locks.Election("billing").CampaignAsync(MaxLengthValue + "x").WithTestTimeout()))
             .Message.ShouldContain("65,536 bytes of UTF-8; this one has 65537");
-        (await Should.ThrowAsync<ArgumentException>(() => Locks.Election("billing").CampaignAsync("a\uD800").WithTestTimeout())).Message.ShouldContain("index 1");
+        (await Should.ThrowAsync<ArgumentException>(() => Locks.Election("billing").CampaignAsync("a\uD800").WithTestTimeout()))
+            .Message.ShouldContain("index 1");
         (await Should.ThrowAsync<ArgumentNullException>(() => Locks.Election("billing").CampaignAsync(null!).WithTestTimeout())).ParamName.ShouldBe("value");
         (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
 
         await using var leadership = await Locks.Election("billing").CampaignAsync("a").WithTestTimeout();
-        (await Should.ThrowAsync<ArgumentException>(() => leadership.ProclaimAsync(MaxLengthValue + "x").AsTask().WithTestTimeout())).ParamName.ShouldBe("value");
+        (await Should.ThrowAsync<ArgumentException>(() => leadership.ProclaimAsync(MaxLengthValue + "x").AsTask().WithTestTimeout()))
+            .ParamName.ShouldBe("value");
         leadership.Value.ShouldBe("a");
     }
 

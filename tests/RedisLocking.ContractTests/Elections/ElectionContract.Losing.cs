@@ -24,7 +24,7 @@ public abstract partial class ElectionContract<TFixture>
     {
         await using var first = await Locks.Election("billing").CampaignAsync("first").WithTestTimeout();
         var second = OtherLocks.Election("billing").CampaignAsync("second").AsTask();
-        await WaitersAsync(1);
+        await WaitForCandidatesAsync(1);
 
         (await Administration.ForceReleaseAsync("billing").WithTestTimeout()).ShouldNotBeNull();
         await using var successor = await second.WithTestTimeout();
@@ -57,7 +57,8 @@ public abstract partial class ElectionContract<TFixture>
         (leader.Value, leader.FencingToken).ShouldBe(("server-1", detached.FencingToken));
         leader.FencingToken.ShouldBeGreaterThan(leadership.FencingToken);
         (await detached.RenewAsync().WithTestTimeout()).ShouldBeTrue();
-        await (await detached.HoldAsync().WithTestTimeout()).DetachAsync().WithTestTimeout();
+        var held = await detached.HoldAsync().WithTestTimeout();
+        await held.DetachAsync().WithTestTimeout();
         (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBe(leader);
 
         (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();

@@ -22,28 +22,28 @@ public abstract partial class ElectionContract<TFixture>
     [Fact]
     public async Task Observers_are_notified_of_new_leaders_new_values_and_resignations()
     {
-        await using var mine = new Observer(Locks.Election("billing"));
-        await using var theirs = new Observer(OtherLocks.Election("billing"));
-        await mine.UntilObservedAsync(null);
-        await theirs.UntilObservedAsync(null);
+        await using var localObserver = new Observer(Locks.Election("billing"));
+        await using var otherObserver = new Observer(OtherLocks.Election("billing"));
+        await localObserver.UntilObservedAsync(null);
+        await otherObserver.UntilObservedAsync(null);
 
         var first = await Locks.Election("billing").CampaignAsync("a").WithTestTimeout();
-        await AllReceiveAsync("a");
+        await WaitForBothObserversAsync("a");
         await first.ProclaimAsync("a2").AsTask().WithTestTimeout();
-        await AllReceiveAsync("a2");
+        await WaitForBothObserversAsync("a2");
         await first.ResignAsync().WithTestTimeout();
-        await AllReceiveAsync(null);
+        await WaitForBothObserversAsync(null);
         await using var second = await OtherLocks.Election("billing").CampaignAsync("b").WithTestTimeout();
-        await AllReceiveAsync("b");
+        await WaitForBothObserversAsync("b");
 
-        mine.Values.ShouldBe("- a a2 - b");
-        theirs.Values.ShouldBe("- a a2 - b");
-        theirs.Changes.Select(change => change.IsOtherLeader).ShouldBe([false, true, false, true, true]);
+        localObserver.Values.ShouldBe("- a a2 - b");
+        otherObserver.Values.ShouldBe("- a a2 - b");
+        otherObserver.Changes.Select(change => change.IsOtherLeader).ShouldBe([false, true, false, true, true]);
 
-        async Task AllReceiveAsync(string? value)
+        async Task WaitForBothObserversAsync(string? value)
         {
-            await mine.UntilObservedAsync(value);
-            await theirs.UntilObservedAsync(value);
+            await localObserver.UntilObservedAsync(value);
+            await otherObserver.UntilObservedAsync(value);
         }
     }
 
@@ -110,13 +110,22 @@ public abstract partial class ElectionContract<TFixture>
 
         await Provider.DisposeLocksAsync();
 
-        var ended = await Should.ThrowAsync<Exception>(() => observer.Completion.WithTestTimeout());
-        ended.ShouldBeAssignableTo<LockUnavailableException>().ShouldNotBeNull().Message.ShouldContain("while election 'billing' was observed");
+        var exception = await Should.ThrowAsync<Exception>(() => observer.Completion.WithTestTimeout());
+        exception.ShouldBeAssignableTo<LockUnavailableException>().ShouldNotBeNull().Message.ShouldContain("while election 'billing' was observed");
     }
 
     private static bool IsSubsequence(List<string> part, List<string> whole)
     {
-        var at = 0;
-        return part.TrueForAll(item => (at = whole.IndexOf(item, at) + 1) > 0);
+        var searchStart = 0;
+        foreach (var item in part)
+        {
+            var index = whole.IndexOf(item, searchStart);
+            if (index < 0)
+                return false;
+
+            searchStart = index + 1;
+        }
+
+        return true;
     }
 }

@@ -59,7 +59,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     {
         var first = await Locks.Election("billing").CampaignAsync("first").WithTestTimeout();
         var second = OtherLocks.Election("billing").CampaignAsync("second").AsTask();
-        await WaitersAsync(1);
+        await WaitForCandidatesAsync(1);
 
         (await first.ResignAsync().WithTestTimeout()).ShouldBeTrue();
         await using var successor = await second.WithTestTimeout();
@@ -76,16 +76,16 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
         for (var number = 1; number <= 5; number++)
             candidates.Add(OtherLocks.Election("billing").CampaignAsync($"{number}").AsTask());
 
-        var led = new List<string>();
+        var leaderValues = new List<string>();
         foreach (var candidate in candidates)
         {
             await leader.DisposeAsync();
             leader = await candidate.WithTestTimeout();
-            led.Add(leader.Value);
+            leaderValues.Add(leader.Value);
         }
 
         await leader.DisposeAsync();
-        led.ShouldBe(["1", "2", "3", "4", "5"]);
+        leaderValues.ShouldBe(["1", "2", "3", "4", "5"]);
     }
 
     [Fact]
@@ -107,11 +107,11 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
         using var cancellation = new CancellationTokenSource();
         var candidate = OtherLocks.Election("billing");
         var second = candidate.CampaignAsync("second", cancellation.Token).AsTask();
-        await WaitersAsync(1);
+        await WaitForCandidatesAsync(1);
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => second.WithTestTimeout());
-        await WaitersAsync(0);
+        await WaitForCandidatesAsync(0);
         await first.DisposeAsync();
 
         (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
@@ -138,12 +138,12 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     {
         await using var first = await Locks.Election("billing").CampaignAsync("first").WithTestTimeout();
         var second = OtherLocks.Election("billing").TryCampaignAsync("second", TimeSpan.FromSeconds(2)).AsTask();
-        await WaitersAsync(1);
+        await WaitForCandidatesAsync(1);
 
         await Provider.PassAsync(TimeSpan.FromSeconds(2.1));
 
         (await second.WithTestTimeout()).ShouldBeNull();
-        await WaitersAsync(0);
+        await WaitForCandidatesAsync(0);
     }
 
     [Fact]
@@ -151,7 +151,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     {
         var first = await Locks.Election("billing").CampaignAsync("first").WithTestTimeout();
         var second = OtherLocks.Election("billing").TryCampaignAsync("second", LongWait).AsTask();
-        await WaitersAsync(1);
+        await WaitForCandidatesAsync(1);
 
         await first.DisposeAsync();
 
@@ -164,9 +164,9 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     {
         var candidate = Locks.Election("billing");
         var tokens = new List<FencingToken>();
-        for (var time = 0; time < 10; time++)
+        for (var round = 0; round < 10; round++)
         {
-            await using var leadership = await candidate.CampaignAsync($"{time}").WithTestTimeout();
+            await using var leadership = await candidate.CampaignAsync($"{round}").WithTestTimeout();
             tokens.Add(leadership.FencingToken);
         }
 
@@ -193,7 +193,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
         (seen.Type, seen.HolderCount, seen.Holders[0].Owner).ShouldBe((LockType.Election, 1, "server-1"));
     }
 
-    private Task WaitersAsync(int count) => Eventually.BecomesTrueAsync(
+    private Task WaitForCandidatesAsync(int count) => Eventually.BecomesTrueAsync(
         async () => (await Administration.FindAsync("billing"))?.Waiters == count,
-        $"{count} candidates waited");
+        $"{count} candidates are waiting");
 }

@@ -22,14 +22,14 @@ internal sealed class Observer : IAsyncDisposable
 
     public LeaderInfo? Last => Changes is [.., var last] ? last.Leader : null;
 
-    /// <summary>Gets the token of each new leader.</summary>
+    /// <summary>Gets the fencing token of each new leader.</summary>
     public IReadOnlyList<FencingToken> Tokens =>
         [.. Changes.Where(change => change.IsOtherLeader).Select(change => change.Leader?.FencingToken).OfType<FencingToken>()];
 
     /// <summary>Gets the values in the order in which they were received, with "-" for no leader.</summary>
     public string Values => string.Join(' ', Changes.Select(change => change.Leader?.Value ?? "-"));
 
-    /// <summary>Gets a task that completes when the observation stops, with its exception.</summary>
+    /// <summary>Gets a task that completes when the observation stops. It's faulted if the observation fails.</summary>
     public Task Completion => _observing;
 
     /// <summary>Waits until the last change has this value.</summary>

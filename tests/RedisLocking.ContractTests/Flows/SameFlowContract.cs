@@ -21,37 +21,40 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
         {
             foreach (var wait in new[] { TimeSpan.Zero, Timeout.InfiniteTimeSpan })
             {
-                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(requested, "order:42").TryAcquireAsync(wait, ct).WithTestTimeout()));
-                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(requested, "order:42").AcquireAsync(wait, ct).WithTestTimeout()));
+                await ShouldBeRejectedAsync(() => Locks.Lock(requested, "order:42").TryAcquireAsync(wait, ct).WithTestTimeout());
+                await ShouldBeRejectedAsync(() => Locks.Lock(requested, "order:42").AcquireAsync(wait, ct).WithTestTimeout());
             }
 
-            ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Lock(requested, "order:42").RunAsync((_, _) => Task.CompletedTask, ct)));
+            await ShouldBeRejectedAsync(() => Locks.Lock(requested, "order:42").RunAsync((_, _) => Task.CompletedTask, ct));
             lease.ThrowIfLost();
         }).WithTestTimeout();
 
     [Fact]
-    public Task Task_started_by_the_flow_cannot_request_the_lock_of_the_flow() =>
-        Locks.Mutex("order:42").RunAsync((_, ct) => Task.Run(
-            async () =>
-                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(
-                    () => Locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan, ct).WithTestTimeout())), ct)).WithTestTimeout();
+    public Task Task_started_by_the_flow_cannot_request_the_lock_of_the_flow()
+    {
+        return Locks.Mutex("order:42").RunAsync((_, ct) => Task.Run(() => RequestAgainAsync(ct), ct)).WithTestTimeout();
+
+        Task RequestAgainAsync(CancellationToken ct) =>
+            ShouldBeRejectedAsync(() => Locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan, ct).WithTestTimeout());
+    }
 
     [Fact]
-    public Task Nested_flow_cannot_request_an_outer_lock() =>
-        Locks.Mutex("order:42").RunAsync((_, ct) => Locks.Mutex("stock:7").RunAsync(
-            async (_, _) =>
-                ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithTestTimeout())), ct))
-                    .WithTestTimeout();
+    public Task Nested_flow_cannot_request_an_outer_lock()
+    {
+        return Locks.Mutex("order:42").RunAsync((_, ct) => Locks.Mutex("stock:7").RunAsync((_, _) => RequestOuterLockAsync(ct), ct)).WithTestTimeout();
+
+        Task RequestOuterLockAsync(CancellationToken ct) => ShouldBeRejectedAsync(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithTestTimeout());
+    }
 
     [Fact]
     public async Task Reentrant_request_is_rejected_when_either_call_uses_AllOf()
     {
-        await Locks.AllOf("stock:7", "order:42").RunAsync(async (_, ct) =>
-            ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithTestTimeout())))
-                .WithTestTimeout();
-        await Locks.Mutex("order:42").RunAsync(async (_, ct) =>
-            ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(
-                () => Locks.AllOf("stock:7", "order:42").AcquireAsync(LongWait, ct).WithTestTimeout()))).WithTestTimeout();
+        await Locks.AllOf("stock:7", "order:42")
+            .RunAsync((_, ct) => ShouldBeRejectedAsync(() => Locks.Mutex("order:42").AcquireAsync(LongWait, ct).WithTestTimeout()))
+            .WithTestTimeout();
+        await Locks.Mutex("order:42")
+            .RunAsync((_, ct) => ShouldBeRejectedAsync(() => Locks.AllOf("stock:7", "order:42").AcquireAsync(LongWait, ct).WithTestTimeout()))
+            .WithTestTimeout();
 
         await using var free = await Locks.AllOf("stock:7", "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
@@ -69,7 +72,7 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
     {
         var lease = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var flow = new LockLeaseAccessor().Enter(lease);
-        ShouldBeRejected(await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("order:42").AcquireAsync(LongWait).WithTestTimeout()));
+        await ShouldBeRejectedAsync(() => Locks.Mutex("order:42").AcquireAsync(LongWait).WithTestTimeout());
 
         await lease.DisposeAsync();
 
@@ -79,35 +82,38 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
     [Fact]
     public Task Another_flow_gets_a_normal_conflict() =>
         Locks.Mutex("order:42").RunAsync(async (_, ct) =>
-            (await SeparateAsyncFlow.RunAsync(() => Locks.Mutex("order:42").TryAcquireAsync(ct).AsTask()).WithTestTimeout()).ShouldBeNull()).WithTestTimeout();
+        {
+            var lease = await SeparateAsyncFlow.RunAsync(() => Locks.Mutex("order:42").TryAcquireAsync(ct).AsTask()).WithTestTimeout();
+            lease.ShouldBeNull();
+        }).WithTestTimeout();
 
     [Fact]
     public async Task Flow_can_acquire_a_lock_with_the_same_name_from_another_provider()
     {
-        using var others = new InMemoryLockProvider();
+        using var otherProvider = new InMemoryLockProvider();
         await Locks.Mutex("order:42").RunAsync(async (_, ct) =>
         {
-            await using var lease = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero, ct).WithTestTimeout();
+            await using var lease = await otherProvider.Mutex("order:42").AcquireAsync(TimeSpan.Zero, ct).WithTestTimeout();
         }).WithTestTimeout();
     }
 
     [Fact]
     public async Task Background_task_can_acquire_the_lock_after_its_parent_flow_has_released_it()
     {
-        var left = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var later = Task.CompletedTask;
+        var parentCompleted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var backgroundTask = Task.CompletedTask;
         await Locks.Mutex("order:42").RunAsync((_, _) =>
         {
-            later = AcquireLaterAsync();
+            backgroundTask = AcquireLaterAsync();
             return Task.CompletedTask;
         }).WithTestTimeout();
 
-        left.SetResult();
-        await later.WithTestTimeout();
+        parentCompleted.SetResult();
+        await backgroundTask.WithTestTimeout();
 
         async Task AcquireLaterAsync()
         {
-            await left.Task;
+            await parentCompleted.Task;
             await using var lease = await Locks.Mutex("order:42").AcquireAsync(LongWait);
         }
     }
@@ -122,8 +128,10 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
             return Task.CompletedTask;
         }).WithTestTimeout();
 
-    private static void ShouldBeRejected(LockHeldByFlowException exception)
+    private static async Task ShouldBeRejectedAsync(Func<Task> request)
     {
+        var exception = await Should.ThrowAsync<LockHeldByFlowException>(request);
+
         exception.Name.ShouldBe(new LockName("order:42"));
         exception.Message.ShouldStartWith("Lock 'order:42' is already held by this async flow, which would wait for itself.");
     }

@@ -18,11 +18,11 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
         var competitor = OtherLocks.ConflictingLock(kind, "order:42");
         List<FencingToken> tokens = [];
 
-        await order.RunAsync(async (outer, stop) =>
+        await order.RunAsync(async (outer, ct) =>
         {
-            (await order.TryRunAsync((inner, stopInner) => order.RunAsync(RecordAsync, stopInner), stop)).ShouldBeTrue();
-            await using (var acquired = await order.AcquireAsync(TimeSpan.Zero, stop))
-                await RecordAsync(acquired, stop);
+            (await order.TryRunAsync((inner, innerCt) => order.RunAsync(RecordAsync, innerCt), ct)).ShouldBeTrue();
+            await using (var acquired = await order.AcquireAsync(TimeSpan.Zero, ct))
+                await RecordAsync(acquired, ct);
 
             tokens.ShouldBe([outer.FencingToken, outer.FencingToken]);
             outer.ThrowIfLost();
@@ -31,7 +31,7 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
 
         await using var next = await competitor.AcquireAsync(LongWait).WithTestTimeout();
 
-        Task RecordAsync(ILockLease lease, CancellationToken stop)
+        Task RecordAsync(ILockLease lease, CancellationToken ct)
         {
             tokens.Add(lease.FencingToken);
             return Task.CompletedTask;
@@ -44,21 +44,22 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     public async Task Completed_AllOf_leaves_no_callback_on_the_lease_that_it_shared(bool readsLostBeforeRelease)
     {
         var partition = Locks.Mutex("partition", Shared);
-        CancellationToken finished = default, unfinished = default;
+        CancellationToken releasedLeaseLost = default;
+        CancellationToken heldLeaseLost = default;
 
-        await partition.RunAsync(async (_, stop) =>
+        await partition.RunAsync(async (_, ct) =>
         {
-            unfinished = (await Locks.AllOf(partition, Locks.Mutex("message:1")).AcquireAsync(TimeSpan.Zero, stop)).Lost;
-            var both = await Locks.AllOf(partition, Locks.Mutex("message:2")).AcquireAsync(TimeSpan.Zero, stop);
+            heldLeaseLost = (await Locks.AllOf(partition, Locks.Mutex("message:1")).AcquireAsync(TimeSpan.Zero, ct)).Lost;
+            var both = await Locks.AllOf(partition, Locks.Mutex("message:2")).AcquireAsync(TimeSpan.Zero, ct);
             if (!readsLostBeforeRelease)
                 await both.DisposeAsync();
-            finished = both.Lost;
+            releasedLeaseLost = both.Lost;
             await both.DisposeAsync();
         }).WithTestTimeout();
 
         // Callbacks run in reverse order of registration, so a leaked callback would have run by then.
-        await unfinished.WaitForCancellationAsync();
-        finished.IsCancellationRequested.ShouldBeFalse();
+        await heldLeaseLost.WaitForCancellationAsync();
+        releasedLeaseLost.IsCancellationRequested.ShouldBeFalse();
     }
 
     [Fact]
@@ -73,7 +74,7 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
         });
         await entered.Task.WithTestTimeout();
 
-        (await Locks.Mutex("order:42", Shared).TryRunAsync(NothingAsync).WithTestTimeout()).ShouldBeFalse();
+        (await Locks.Mutex("order:42", Shared).TryRunAsync(DoNothingAsync).WithTestTimeout()).ShouldBeFalse();
 
         done.SetResult();
         await holding.WithTestTimeout();
@@ -84,9 +85,10 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     {
         var sharing = Locks.AllOf(Locks.Mutex("a", Shared), Locks.Mutex("b", Shared));
 
-        await Should.ThrowAsync<LockHeldByFlowException>(() =>
-            Locks.Mutex("a")
-                .RunAsync((_, stop) => sharing.RunAsync((_, stopInner) => Locks.Mutex("a").RunAsync(NothingAsync, stopInner), stop)).WithTestTimeout());
+        await Should.ThrowAsync<LockHeldByFlowException>(
+            () => Locks.Mutex("a").RunAsync((_, ct) => sharing.RunAsync(RunWithoutSharingAsync, ct)).WithTestTimeout());
+
+        Task RunWithoutSharingAsync(ILockLease lease, CancellationToken ct) => Locks.Mutex("a").RunAsync(DoNothingAsync, ct);
     }
 
     [Fact]
@@ -95,8 +97,11 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
         await using var otherStore = CreateIsolatedProvider();
         await otherStore.ConnectAsync();
 
-        await otherStore.Locks.Mutex("order:42").RunAsync(async (outer, stop) =>
-            (await Locks.Mutex("order:42", Shared).RunAsync(GetLeaseIdAsync, stop)).ShouldNotBe(outer.LeaseId)).WithTestTimeout();
+        await otherStore.Locks.Mutex("order:42").RunAsync(async (outer, ct) =>
+        {
+            var innerLeaseId = await Locks.Mutex("order:42", Shared).RunAsync(GetLeaseIdAsync, ct);
+            innerLeaseId.ShouldNotBe(outer.LeaseId);
+        }).WithTestTimeout();
     }
 
     [Fact]
@@ -104,20 +109,20 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     {
         var both = Locks.AllOf(Locks.Mutex("b", Shared), Locks.Mutex("a", Shared));
 
-        await Locks.Mutex("a").RunAsync(async (outer, stop) =>
+        await Locks.Mutex("a").RunAsync(async (outer, ct) =>
         {
             await both.RunAsync(
-                async (inner, stopInner) =>
+                async (inner, innerCt) =>
                 {
                     inner.Parts.Select(part => part.Name.Value).ShouldBe(["b", "a"]);
-                    (await Locks.Mutex("a", Shared).RunAsync(GetLeaseIdAsync, stopInner)).ShouldBe(outer.LeaseId);
-                    (await Locks.Mutex("b", Shared).RunAsync(GetLeaseIdAsync, stopInner)).ShouldBe(inner.LeaseId);
+                    (await Locks.Mutex("a", Shared).RunAsync(GetLeaseIdAsync, innerCt)).ShouldBe(outer.LeaseId);
+                    (await Locks.Mutex("b", Shared).RunAsync(GetLeaseIdAsync, innerCt)).ShouldBe(inner.LeaseId);
                     (await SeparateAsyncFlow.RunAsync(() => OtherLocks.Mutex("b").TryAcquireAsync().AsTask())).ShouldBeNull();
                 },
-                stop);
+                ct);
 
-            await using var taken = await SeparateAsyncFlow.RunAsync(() => OtherLocks.Mutex("b").AcquireAsync(LongWait).AsTask());
-            (await both.TryRunAsync(NothingAsync, stop)).ShouldBeFalse();
+            await using var competingLease = await SeparateAsyncFlow.RunAsync(() => OtherLocks.Mutex("b").AcquireAsync(LongWait).AsTask());
+            (await both.TryRunAsync(DoNothingAsync, ct)).ShouldBeFalse();
             outer.ThrowIfLost();
         }).WithTestTimeout();
     }
@@ -126,16 +131,16 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     public async Task Task_that_runs_after_the_outer_call_completes_acquires_the_lock_itself()
     {
         var order = Locks.Mutex("order:42", Shared);
-        var ended = new TaskCompletionSource();
+        var outerCallCompleted = new TaskCompletionSource();
         var (outerId, later) = await order.RunAsync((outer, _) => Task.FromResult((outer.LeaseId, AcquireLaterAsync()))).WithTestTimeout();
 
-        ended.SetResult();
+        outerCallCompleted.SetResult();
 
         (await later.WithTestTimeout()).ShouldNotBe(outerId);
 
         async Task<string> AcquireLaterAsync()
         {
-            await ended.Task;
+            await outerCallCompleted.Task;
             return await order.RunAsync(LongWait, GetLeaseIdAsync);
         }
     }
@@ -144,10 +149,10 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     public async Task A_nested_call_that_outlives_the_outer_one_does_not_report_success()
     {
         var order = Locks.Mutex("order:42", Shared);
-        var ended = new TaskCompletionSource();
-        var nested = await order.RunAsync((_, stop) => Task.FromResult(order.RunAsync((_, _) => ended.Task, stop))).WithTestTimeout();
+        var outerCallCompleted = new TaskCompletionSource();
+        var nested = await order.RunAsync((_, ct) => Task.FromResult(order.RunAsync((_, _) => outerCallCompleted.Task, ct))).WithTestTimeout();
 
-        ended.SetResult();
+        outerCallCompleted.SetResult();
 
         (await Should.ThrowAsync<LockLostException>(() => nested.WithTestTimeout())).Message.ShouldContain("was released");
     }
@@ -157,9 +162,9 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     {
         var order = Locks.Mutex("order:42", Shared);
 
-        var (shared, lost) = await order.RunAsync(async (_, stop) =>
+        var (shared, lost) = await order.RunAsync(async (_, ct) =>
         {
-            var lease = await order.AcquireAsync(TimeSpan.Zero, stop);
+            var lease = await order.AcquireAsync(TimeSpan.Zero, ct);
             lease.Lost.IsCancellationRequested.ShouldBeFalse();
             return (lease, lease.Lost);
         }).WithTestTimeout();
@@ -174,13 +179,13 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
         var throttled = Locks.Mutex("order:42", Shared with { MinHold = TimeSpan.FromMinutes(1) });
 
         var exception = await Should.ThrowAsync<LockHeldByFlowException>(
-            () => Locks.Mutex("order:42").RunAsync((_, stop) => throttled.RunAsync(NothingAsync, stop)).WithTestTimeout());
+            () => Locks.Mutex("order:42").RunAsync((_, ct) => throttled.RunAsync(DoNothingAsync, ct)).WithTestTimeout());
 
         exception.Message.ShouldContain("MinHold of 00:01:00");
-        await throttled.RunAsync(LongWait, (_, stop) => throttled.RunAsync(NothingAsync, stop)).WithTestTimeout();
+        await throttled.RunAsync(LongWait, (_, ct) => throttled.RunAsync(DoNothingAsync, ct)).WithTestTimeout();
     }
 
-    private static Task NothingAsync(ILockLease lease, CancellationToken stop) => Task.CompletedTask;
+    private static Task DoNothingAsync(ILockLease lease, CancellationToken ct) => Task.CompletedTask;
 
-    private static Task<string> GetLeaseIdAsync(ILockLease lease, CancellationToken stop) => Task.FromResult(lease.LeaseId);
+    private static Task<string> GetLeaseIdAsync(ILockLease lease, CancellationToken ct) => Task.FromResult(lease.LeaseId);
 }

@@ -14,13 +14,13 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
     [Fact]
     public async Task A_reader_shares_the_lease_of_a_writer()
     {
-        await Locks.WriteLock("catalog").RunAsync((writer, stop) => Locks.ReadLock("catalog", Shared).RunAsync(
-            async (reader, stopReader) =>
+        await Locks.WriteLock("catalog").RunAsync((writer, ct) => Locks.ReadLock("catalog", Shared).RunAsync(
+            async (reader, readerCt) =>
             {
                 reader.LeaseId.ShouldBe(writer.LeaseId);
-                await Locks.WriteLock("catalog", Shared).RunAsync(NothingAsync, stopReader);
+                await Locks.WriteLock("catalog", Shared).RunAsync(DoNothingAsync, readerCt);
             },
-            stop)).WithTestTimeout();
+            ct)).WithTestTimeout();
     }
 
     [Theory]
@@ -33,7 +33,7 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
         var outer = held == HeldAs.Permit ? Locks.Semaphore("catalog", 3) : Locks.Lock(held, "catalog");
 
         var exception = await Should.ThrowAsync<LockHeldByFlowException>(() =>
-            outer.RunAsync((_, stop) => Locks.Lock(wanted, "catalog", Shared).RunAsync(NothingAsync, stop)).WithTestTimeout());
+            outer.RunAsync((_, ct) => Locks.Lock(wanted, "catalog", Shared).RunAsync(DoNothingAsync, ct)).WithTestTimeout());
 
         exception.Message.ShouldContain(reason);
     }
@@ -44,7 +44,7 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
         var mails = Locks.Semaphore("mails", 3, Shared);
 
         var seen = await mails.RunAsync(
-            (_, stop) => mails.RunAsync((_, stopInner) => Administration.FindAsync("mails", stopInner).AsTask(), stop)).WithTestTimeout();
+            (_, ct) => mails.RunAsync((_, innerCt) => Administration.FindAsync("mails", innerCt).AsTask(), ct)).WithTestTimeout();
 
         seen.ShouldNotBeNull().HolderCount.ShouldBe(1);
     }
@@ -58,15 +58,21 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
         await Should.ThrowAsync<LockLostException>(() => order.RunAsync(async (_, _) =>
         {
             await Should.ThrowAsync<LockLostException>(() => order.RunAsync(LoseAsync, CancellationToken.None));
-            await order.RunAsync((_, _) => Task.FromResult(ranAgain = true), CancellationToken.None);
+            await order.RunAsync(
+                (_, _) =>
+                {
+                    ranAgain = true;
+                    return Task.CompletedTask;
+                },
+                CancellationToken.None);
         }).WithTestTimeout());
 
         ranAgain.ShouldBeFalse();
 
-        async Task LoseAsync(ILockLease lease, CancellationToken stop)
+        async Task LoseAsync(ILockLease lease, CancellationToken ct)
         {
             await Administration.ForceReleaseAsync("order:42", CancellationToken.None);
-            await Task.Delay(Timeout.Infinite, stop);
+            await Task.Delay(Timeout.Infinite, ct);
         }
     }
 
@@ -75,11 +81,11 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
     {
         var order = Locks.Mutex("order:42", Shared);
 
-        await order.RunAsync(async (outer, stop) =>
+        await order.RunAsync(async (outer, ct) =>
         {
             await Should.ThrowAsync<InvalidOperationException>(
-                () => order.RunAsync((inner, stopInner) => inner.DetachAsync(cancellationToken: stopInner).AsTask(), stop));
-            await Should.ThrowAsync<LockHeldByFlowException>(() => order.TryAcquireDetachedAsync(TimeSpan.Zero, stop).AsTask());
+                () => order.RunAsync((inner, innerCt) => inner.DetachAsync(cancellationToken: innerCt).AsTask(), ct));
+            await Should.ThrowAsync<LockHeldByFlowException>(() => order.TryAcquireDetachedAsync(TimeSpan.Zero, ct).AsTask());
             outer.ThrowIfLost();
         }).WithTestTimeout();
     }
@@ -89,18 +95,19 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
     {
         var catalog = Locks.ReadLock("catalog", Shared);
 
-        await catalog.RunAsync(async (_, stop) =>
+        await catalog.RunAsync(async (_, ct) =>
         {
-            await using var shared = await catalog.AcquireAsync(TimeSpan.Zero, stop);
+            await using var shared = await catalog.AcquireAsync(TimeSpan.Zero, ct);
 
             Should.NotThrow(() => (shared.IsHeld(), Lifetime.Of(shared)));
-            (await Should.ThrowAsync<InvalidOperationException>(() => shared.TryUpgradeAsync(TimeSpan.Zero, stop).AsTask()))
+            (await Should.ThrowAsync<InvalidOperationException>(() => shared.TryUpgradeAsync(TimeSpan.Zero, ct).AsTask()))
                 .Message.ShouldContain("shared with an outer call");
         }).WithTestTimeout();
     }
 
     [Fact]
-    public void Election_rejects_ShareHeld() => Should.Throw<NotSupportedException>(() => Locks.Election("scheduler", Shared)).Message.ShouldContain("ShareHeld");
+    public void Election_rejects_ShareHeld() =>
+        Should.Throw<NotSupportedException>(() => Locks.Election("scheduler", Shared)).Message.ShouldContain("ShareHeld");
 
-    private static Task NothingAsync(ILockLease lease, CancellationToken stop) => Task.CompletedTask;
+    private static Task DoNothingAsync(ILockLease lease, CancellationToken ct) => Task.CompletedTask;
 }

@@ -9,7 +9,10 @@ public abstract class ResponseStoreContract<TFixture>(TFixture fixture) : Provid
 {
     private static readonly LockName Name = "idempotency:a";
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
-    private static readonly byte[] Request = [1, 0, 255, 13, 10], OtherRequest = [1, 0, 255, 13, 11], Response = [0, 1, 2, 254, 255], OtherResponse = [7];
+    private static readonly byte[] Request = [1, 0, 255, 13, 10];
+    private static readonly byte[] OtherRequest = [1, 0, 255, 13, 11];
+    private static readonly byte[] Response = [0, 1, 2, 254, 255];
+    private static readonly byte[] OtherResponse = [7];
 
     private IAnswerStore Store => GetStore(Locks);
 
@@ -20,13 +23,13 @@ public abstract class ResponseStoreContract<TFixture>(TFixture fixture) : Provid
     {
         (await Store.FindAsync(Name).WithTestTimeout()).ShouldBeNull();
 
-        ShouldBe(await Store.BeginAsync(Name, new(5), Request, Day).WithTestTimeout(), 5, Request, response: null);
-        ShouldBe(await OtherStore.FindAsync(Name).WithTestTimeout(), 5, Request, response: null);
+        AssertRecord(await Store.BeginAsync(Name, new(5), Request, Day).WithTestTimeout(), token: 5, Request, response: null);
+        AssertRecord(await OtherStore.FindAsync(Name).WithTestTimeout(), token: 5, Request, response: null);
         (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithTestTimeout()).ShouldBeTrue();
 
-        ShouldBe(await OtherStore.FindAsync(Name).WithTestTimeout(), 5, Request, Response);
-        ShouldBe(await OtherStore.BeginAsync(Name, new(6), Request, Day).WithTestTimeout(), 5, Request, Response);
-        ShouldBe(await OtherStore.BeginAsync(Name, new(7), OtherRequest, Day).WithTestTimeout(), 5, Request, Response);
+        AssertRecord(await OtherStore.FindAsync(Name).WithTestTimeout(), token: 5, Request, Response);
+        AssertRecord(await OtherStore.BeginAsync(Name, new(6), Request, Day).WithTestTimeout(), token: 5, Request, Response);
+        AssertRecord(await OtherStore.BeginAsync(Name, new(7), OtherRequest, Day).WithTestTimeout(), token: 5, Request, Response);
     }
 
     [Fact]
@@ -34,8 +37,8 @@ public abstract class ResponseStoreContract<TFixture>(TFixture fixture) : Provid
     {
         await Store.BeginAsync(Name, new(5), Request, Day).WithTestTimeout();
 
-        ShouldBe(await OtherStore.BeginAsync(Name, new(6), OtherRequest, Day).WithTestTimeout(), 5, Request, response: null);
-        ShouldBe(await OtherStore.BeginAsync(Name, new(7), Request, Day).WithTestTimeout(), 7, Request, response: null);
+        AssertRecord(await OtherStore.BeginAsync(Name, new(6), OtherRequest, Day).WithTestTimeout(), token: 5, Request, response: null);
+        AssertRecord(await OtherStore.BeginAsync(Name, new(7), Request, Day).WithTestTimeout(), token: 7, Request, response: null);
     }
 
     [Fact]
@@ -45,18 +48,22 @@ public abstract class ResponseStoreContract<TFixture>(TFixture fixture) : Provid
         await OtherStore.BeginAsync(Name, new(6), Request, Day).WithTestTimeout();
 
         (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithTestTimeout()).ShouldBeFalse();
-        ShouldBe(await Store.FindAsync(Name).WithTestTimeout(), 6, Request, response: null);
+        AssertRecord(await Store.FindAsync(Name).WithTestTimeout(), token: 6, Request, response: null);
         (await OtherStore.KeepAsync(new(Name, new(6), Request, OtherResponse, Day)).WithTestTimeout()).ShouldBeTrue();
         (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithTestTimeout()).ShouldBeFalse();
-        ShouldBe(await Store.BeginAsync(Name, new(5), Request, Day).WithTestTimeout(), 6, Request, OtherResponse);
+        AssertRecord(await Store.BeginAsync(Name, new(5), Request, Day).WithTestTimeout(), token: 6, Request, OtherResponse);
     }
 
     [Fact]
-    public async Task A_request_that_begins_after_a_later_one_sees_its_token()
+    public async Task Request_with_a_lower_token_receives_the_record_of_the_request_that_already_started()
     {
-        await Store.BeginAsync(Name, new(9_007_199_254_740_991), Request, Day).WithTestTimeout();
+        // The greatest integer that a Lua number can distinguish from both of its neighbors.
+        const long greaterToken = 9_007_199_254_740_991;
+        await Store.BeginAsync(Name, new(greaterToken), Request, Day).WithTestTimeout();
 
-        ShouldBe(await OtherStore.BeginAsync(Name, new(9_007_199_254_740_990), Request, Day).WithTestTimeout(), 9_007_199_254_740_991, Request, response: null);
+        var record = await OtherStore.BeginAsync(Name, new(greaterToken - 1), Request, Day).WithTestTimeout();
+
+        AssertRecord(record, greaterToken, Request, response: null);
     }
 
     [TimedFact]
@@ -64,13 +71,13 @@ public abstract class ResponseStoreContract<TFixture>(TFixture fixture) : Provid
     {
         await Store.BeginAsync(Name, new(5), Request, TimeSpan.FromMilliseconds(200)).WithTestTimeout();
         await Provider.PassAsync(TimeSpan.FromMilliseconds(300));
-        await GoneAsync();
+        await WaitForExpirationAsync();
 
         // The record expired while its request was running.
         (await Store.KeepAsync(new(Name, new(5), Request, Response, TimeSpan.FromMilliseconds(200))).WithTestTimeout()).ShouldBeTrue();
         await Provider.PassAsync(TimeSpan.FromMilliseconds(300));
-        await GoneAsync();
-        ShouldBe(await Store.BeginAsync(Name, new(6), OtherRequest, Day).WithTestTimeout(), 6, OtherRequest, response: null);
+        await WaitForExpirationAsync();
+        AssertRecord(await Store.BeginAsync(Name, new(6), OtherRequest, Day).WithTestTimeout(), token: 6, OtherRequest, response: null);
     }
 
     [Fact]
@@ -80,12 +87,12 @@ public abstract class ResponseStoreContract<TFixture>(TFixture fixture) : Provid
 
         (await Administration.ListAsync().WithTestTimeout()).Locks.ShouldBeEmpty();
         await using var lease = await Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        ShouldBe(await Store.FindAsync(Name).WithTestTimeout(), 5, Request, Response);
+        AssertRecord(await Store.FindAsync(Name).WithTestTimeout(), token: 5, Request, Response);
     }
 
-    private Task GoneAsync() => Eventually.BecomesTrueAsync(async () => await OtherStore.FindAsync(Name) is null, "the record has expired");
+    private Task WaitForExpirationAsync() => Eventually.BecomesTrueAsync(async () => await OtherStore.FindAsync(Name) is null, "the record has expired");
 
-    private static void ShouldBe(AnswerRecord? record, long token, byte[] request, byte[]? response)
+    private static void AssertRecord(AnswerRecord? record, long token, byte[] request, byte[]? response)
     {
         record.ShouldNotBeNull().Token.Value.ShouldBe(token);
         record.IsOf(request).ShouldBeTrue();

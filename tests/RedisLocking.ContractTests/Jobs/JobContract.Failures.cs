@@ -53,9 +53,9 @@ public abstract partial class JobContract<TFixture>
     [Fact]
     public async Task Greater_MaxAttempts_lets_an_occurrence_that_was_given_up_run_again()
     {
-        var once = Locks.Job("report", new() { MaxAttempts = 1 });
-        await Should.ThrowAsync<IOException>(() => once.RunOnceAsync(Monday, Fail));
-        (await once.RunOnceAsync(Monday, MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.GivenUp);
+        var singleAttemptJob = Locks.Job("report", new() { MaxAttempts = 1 });
+        await Should.ThrowAsync<IOException>(() => singleAttemptJob.RunOnceAsync(Monday, Fail));
+        (await singleAttemptJob.RunOnceAsync(Monday, MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.GivenUp);
 
         (await OtherJob.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
@@ -63,10 +63,10 @@ public abstract partial class JobContract<TFixture>
     [Fact]
     public async Task Run_that_its_caller_cancels_does_not_count_as_an_attempt()
     {
-        var once = Locks.Job("report", new() { MaxAttempts = 1 });
+        var singleAttemptJob = Locks.Job("report", new() { MaxAttempts = 1 });
         using var stop = new CancellationTokenSource();
 
-        await Should.ThrowAsync<OperationCanceledException>(() => once.RunOnceAsync(
+        await Should.ThrowAsync<OperationCanceledException>(() => singleAttemptJob.RunOnceAsync(
             Monday,
             async (_, cancellationToken) =>
             {
@@ -75,7 +75,7 @@ public abstract partial class JobContract<TFixture>
             },
             stop.Token));
 
-        (await once.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
+        (await singleAttemptJob.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
 
     [Fact]

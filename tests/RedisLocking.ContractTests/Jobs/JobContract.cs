@@ -8,7 +8,8 @@ namespace RedisLocking.ContractTests.Jobs;
 public abstract partial class JobContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
-    private static readonly DateTimeOffset Monday = new(2024, 1, 1, 2, 0, 0, TimeSpan.Zero), Tuesday = Monday.AddDays(1);
+    private static readonly DateTimeOffset Monday = new(2024, 1, 1, 2, 0, 0, TimeSpan.Zero);
+    private static readonly DateTimeOffset Tuesday = Monday.AddDays(1);
 
     private IDistributedJob Job => Locks.Job("report");
 
@@ -33,8 +34,16 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
             var occurrence = Monday.AddDays(day);
             var runs = 0;
 
-            var outcomes = await Task.WhenAll(Enumerable.Range(0, 8).Select(caller => Task.Run(
-                () => (caller % 2 == 0 ? Job : OtherJob).RunOnceAsync(occurrence, (_, _) => Task.FromResult(Interlocked.Increment(ref runs)))))).WithTestTimeout();
+            var calls = Enumerable.Range(0, 8).Select(caller => Task.Run(() =>
+            {
+                var job = caller % 2 == 0 ? Job : OtherJob;
+                return job.RunOnceAsync(occurrence, (_, _) =>
+                {
+                    Interlocked.Increment(ref runs);
+                    return Task.CompletedTask;
+                });
+            }));
+            var outcomes = await Task.WhenAll(calls).WithTestTimeout();
 
             runs.ShouldBe(1);
             outcomes.Order().ShouldBe([JobOutcome.Completed, .. Enumerable.Repeat(JobOutcome.AlreadyCompleted, 7)]);
@@ -85,7 +94,8 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     [Fact]
     public async Task Job_record_keeps_the_last_scheduler_and_the_scheduler_of_the_last_attempt()
     {
-        JobScheduler shop = new("Shöp") { Environment = "Staging", Schedule = "0 2 * * * (UTC)" }, billing = new("Billing");
+        var shop = new JobScheduler("Shöp") { Environment = "Staging", Schedule = "0 2 * * * (UTC)" };
+        var billing = new JobScheduler("Billing");
         await Locks.Job("report", new() { Scheduler = shop }).RecordSchedulerAsync(Monday).AsTask().WithTestTimeout();
         await Locks.Job("report", new() { Scheduler = billing }).RunOnceAsync(Tuesday, Succeed).WithTestTimeout();
 
@@ -121,7 +131,11 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     {
         (ILockLease? Given, ILockLease? Found) seen = default;
 
-        await Job.RunOnceAsync(Monday, (run, _) => Task.FromResult(seen = (run.Lease, new LockLeaseAccessor().Lease))).WithTestTimeout();
+        await Job.RunOnceAsync(Monday, (run, _) =>
+        {
+            seen = (run.Lease, new LockLeaseAccessor().Lease);
+            return Task.CompletedTask;
+        }).WithTestTimeout();
 
         seen.Found.ShouldNotBeNull().ShouldBeSameAs(seen.Given);
     }

@@ -46,8 +46,8 @@ public abstract partial class EveryKindContract<TFixture>
         var second = Locks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait).AsTask();
 
         await cancellation.CancelAsync();
-        var cancelled = await Should.ThrowAsync<OperationCanceledException>(() => first.WithTestTimeout());
-        cancelled.CancellationToken.ShouldBe(cancellation.Token);
+        var canceled = await Should.ThrowAsync<OperationCanceledException>(() => first.WithTestTimeout());
+        canceled.CancellationToken.ShouldBe(cancellation.Token);
         second.IsCompleted.ShouldBeFalse();
 
         await holder.DisposeAsync();
@@ -86,12 +86,12 @@ public abstract partial class EveryKindContract<TFixture>
     [OfferedKinds]
     public async Task Acquire_with_a_canceled_token_acquires_nothing(HeldAs kind)
     {
-        var cancelled = new CancellationToken(canceled: true);
+        var canceled = new CancellationToken(canceled: true);
 
         foreach (var wait in new[] { TimeSpan.Zero, LongWait, Timeout.InfiniteTimeSpan })
         {
-            await Should.ThrowAsync<OperationCanceledException>(() => Locks.Lock(kind, "order:42").TryAcquireAsync(wait, cancelled).WithTestTimeout());
-            await Should.ThrowAsync<OperationCanceledException>(() => Locks.Lock(kind, "order:42").AcquireAsync(wait, cancelled).WithTestTimeout());
+            await Should.ThrowAsync<OperationCanceledException>(() => Locks.Lock(kind, "order:42").TryAcquireAsync(wait, canceled).WithTestTimeout());
+            await Should.ThrowAsync<OperationCanceledException>(() => Locks.Lock(kind, "order:42").AcquireAsync(wait, canceled).WithTestTimeout());
         }
 
         await using var lease = await Locks.ConflictingLock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();

@@ -49,7 +49,8 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
         foreach (var locks in new[] { Locks, OtherLocks })
         {
             (await locks.ConflictingLock(kind, "order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
-            var conflict = await Should.ThrowAsync<LockConflictException>(() => locks.ConflictingLock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
+            var conflict = await Should.ThrowAsync<LockConflictException>(
+                () => locks.ConflictingLock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
             conflict.Name.ShouldBe(new LockName("order:42"));
             conflict.Message.ShouldContain("order:42");
             conflict.RetryAfter.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromTicks(1), TimeSpan.FromSeconds(1));
@@ -80,9 +81,9 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
     public async Task Tokens_increase_with_every_acquisition_by_any_provider(HeldAs kind)
     {
         var tokens = new List<FencingToken>();
-        for (var grant = 0; grant < 50; grant++)
+        for (var round = 0; round < 50; round++)
         {
-            var provider = grant % 3 == 0 ? OtherLocks : Locks;
+            var provider = round % 3 == 0 ? OtherLocks : Locks;
             await using (var lease = await provider.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
                 tokens.Add(lease.FencingToken);
             await using (var competitor = await provider.ConflictingLock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout())

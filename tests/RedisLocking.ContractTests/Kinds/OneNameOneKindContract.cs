@@ -11,19 +11,19 @@ public abstract class OneNameOneKindContract<TFixture>(TFixture fixture) : Provi
 {
     [Theory]
     [MemberData(nameof(HeldAsLocks.Mixed), MemberType = typeof(HeldAsLocks))]
-    public async Task A_name_that_is_held_as_another_kind_is_unavailable(HeldAs held, HeldAs requested, string sentence)
+    public async Task A_name_that_is_held_as_another_kind_is_unavailable(HeldAs held, HeldAs requested, string expectedMessage)
     {
         await using var holder = await Locks.Lock(held, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         foreach (var locks in new[] { Locks, OtherLocks })
         {
-            var now = await Should.ThrowAsync<LockUnavailableException>(() => locks.Lock(requested, "order:42").TryAcquireAsync().WithTestTimeout());
+            var immediate = await Should.ThrowAsync<LockUnavailableException>(() => locks.Lock(requested, "order:42").TryAcquireAsync().WithTestTimeout());
             var waited = await Should.ThrowAsync<LockUnavailableException>(() => locks.Lock(requested, "order:42").AcquireAsync(LongWait).WithTestTimeout());
 
-            now.Name.ShouldBe(new LockName("order:42"));
-            now.Message.ShouldContain($"'order:42' {sentence}: a name stands for one kind of lock");
-            waited.Message.ShouldContain(sentence);
-            (now.IsOtherKind, waited.IsOtherKind).ShouldBe((true, true));
+            immediate.Name.ShouldBe(new LockName("order:42"));
+            immediate.Message.ShouldContain($"'order:42' {expectedMessage}: a name stands for one kind of lock");
+            waited.Message.ShouldContain(expectedMessage);
+            (immediate.IsOtherKind, waited.IsOtherKind).ShouldBe((true, true));
         }
 
         holder.ThrowIfLost();

@@ -12,7 +12,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     [OfferedKinds]
     public async Task Release_invalidates_the_lease_immediately_and_MinHold_keeps_the_lock_held(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "report", AnHour).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await Locks.Lock(kind, "report", LongHold).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await lease.DisposeAsync();
@@ -26,35 +26,35 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     [OfferedKinds]
     public async Task Waiter_in_another_process_acquires_the_lock_when_MinHold_elapses(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "report", Briefly).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await Locks.Lock(kind, "report", ShortHold).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = OtherLocks.ConflictingLock(kind, "report").AcquireAsync(LongWait).AsTask();
 
         await lease.DisposeAsync();
-        await PassBriefAsync();
+        await PassShortMinHoldAsync();
 
         await using var next = await waiting.WithTestTimeout();
-        ShouldBeBriefAfter(next, lease.FencingToken);
+        ShouldBeAcquiredAfterMinHold(next, lease.FencingToken);
     }
 
     [TimedTheory]
     [OfferedKinds]
     public async Task Lock_is_not_passed_to_a_local_waiter_before_MinHold_elapses(HeldAs kind)
     {
-        var lease = await Locks.Lock(kind, "report", Briefly).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = Locks.ConflictingLock(kind, "report", Briefly).AcquireAsync(LongWait).AsTask();
+        var lease = await Locks.Lock(kind, "report", ShortHold).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var waiting = Locks.ConflictingLock(kind, "report", ShortHold).AcquireAsync(LongWait).AsTask();
 
         await lease.DisposeAsync();
-        await PassBriefAsync();
+        await PassShortMinHoldAsync();
 
         await using var next = await waiting.WithTestTimeout();
-        ShouldBeBriefAfter(next, lease.FencingToken);
+        ShouldBeAcquiredAfterMinHold(next, lease.FencingToken);
     }
 
     [TimedFact]
     public async Task Lease_held_longer_than_MinHold_frees_its_lock_on_release()
     {
-        var lease = await Locks.Mutex("report", Briefly).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await Provider.PassAsync(1.1 * Brief);
+        var lease = await Locks.Mutex("report", ShortHold).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await Provider.PassAsync(1.1 * ShortMinHold);
 
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
@@ -74,7 +74,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     [InlineData(true)]
     public async Task MinHold_applies_when_the_work_fails(bool inBackground)
     {
-        var report = Locks.Mutex("report", AnHour with { ReleaseInBackground = inBackground });
+        var report = Locks.Mutex("report", LongHold with { ReleaseInBackground = inBackground });
 
         await Should.ThrowAsync<IOException>(() => report.RunAsync((_, _) => throw new IOException("The disk is full.")).WithTestTimeout());
 
@@ -84,7 +84,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     [Fact]
     public async Task MinHold_can_be_longer_than_MaxHold()
     {
-        await Locks.Mutex("report", AnHour with { MaxHold = TimeSpan.FromMinutes(1) }).RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
+        await Locks.Mutex("report", LongHold with { MaxHold = TimeSpan.FromMinutes(1) }).RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
 
         await ShouldBeHeldAsync(HeldAs.Mutex, "report");
     }
@@ -93,7 +93,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     public async Task MinHold_does_not_apply_to_a_lost_lease()
     {
         var maxHold = TimeSpan.FromSeconds(2);
-        var lease = await Locks.Mutex("report", AnHour with { MaxHold = maxHold }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await Locks.Mutex("report", LongHold with { MaxHold = maxHold }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var releasing = ReleaseWhenLostAsync();
 
         await Provider.PassAsync(maxHold);
@@ -111,22 +111,22 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     [TimedFact]
     public async Task MinHold_of_multiple_locks_is_measured_from_the_last_acquisition()
     {
-        var both = await AcquireBothLateAsync(Briefly, locks => locks.AcquireAsync(LongWait));
+        var both = await AcquireBothWithDelayAsync(ShortHold, locks => locks.AcquireAsync(LongWait));
 
         await both.DisposeAsync();
 
         var waiting = OtherLocks.Mutex("a").AcquireAsync(LongWait).AsTask();
-        await PassBriefAsync();
+        await PassShortMinHoldAsync();
         await using var next = await waiting.WithTestTimeout();
-        ShouldBeBriefAfter(next, both.Parts[1].FencingToken);
+        ShouldBeAcquiredAfterMinHold(next, both.Parts[1].FencingToken);
     }
 
     [TimedFact]
     public async Task MaxHold_of_each_of_multiple_locks_is_measured_from_its_own_acquisition()
     {
-        await using var both = await AcquireBothLateAsync(Briefly with { MaxHold = 4 * Brief }, locks => locks.AcquireAsync(LongWait));
+        await using var both = await AcquireBothWithDelayAsync(ShortHold with { MaxHold = 4 * ShortMinHold }, locks => locks.AcquireAsync(LongWait));
 
-        await Provider.PassAsync(3 * Brief);
+        await Provider.PassAsync(3 * ShortMinHold);
 
         Should.Throw<LockLostException>(both.ThrowIfLost).Name.Value.ShouldBe("a");
     }
@@ -134,7 +134,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     [Fact]
     public async Task Each_of_multiple_locks_has_its_own_MinHold()
     {
-        await Locks.AllOf(Locks.Mutex("a", AnHour), Locks.Mutex("b")).RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
+        await Locks.AllOf(Locks.Mutex("a", LongHold), Locks.Mutex("b")).RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
 
         await ShouldBeHeldAsync(HeldAs.Mutex, "a");
         await ShouldBeFreeAsync(HeldAs.Mutex, "b");
@@ -146,7 +146,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     public async Task MinHold_does_not_apply_when_AllOf_fails_to_acquire_every_lock(bool waits)
     {
         await using var held = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var acquiring = Locks.AllOf(Locks.Mutex("a", AnHour), Locks.Mutex("b", AnHour)).TryAcquireAsync(waits ? ShortWait : TimeSpan.Zero).AsTask();
+        var acquiring = Locks.AllOf(Locks.Mutex("a", LongHold), Locks.Mutex("b", LongHold)).TryAcquireAsync(waits ? ShortWait : TimeSpan.Zero).AsTask();
 
         await Provider.PassAsync(waits ? ShortWait : TimeSpan.Zero);
 

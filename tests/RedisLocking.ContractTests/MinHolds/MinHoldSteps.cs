@@ -8,33 +8,33 @@ namespace RedisLocking.ContractTests.MinHolds;
 public abstract class MinHoldSteps(ProviderFixture fixture) : ProviderContract(fixture)
 {
     /// <summary>Options with a MinHold that outlasts the test and the TTL.</summary>
-    protected static readonly LeaseOptions AnHour = new() { MinHold = TimeSpan.FromHours(1) };
+    protected static readonly LeaseOptions LongHold = new() { MinHold = TimeSpan.FromHours(1) };
 
     /// <summary>Options with a MinHold that is intended to elapse during the test.</summary>
-    protected static readonly LeaseOptions Briefly = new() { MinHold = TimeSpan.FromMilliseconds(600) };
+    protected static readonly LeaseOptions ShortHold = new() { MinHold = TimeSpan.FromMilliseconds(600) };
 
-    protected static TimeSpan Brief => Briefly.MinHold!.Value;
+    protected static TimeSpan ShortMinHold => ShortHold.MinHold!.Value;
 
     /// <summary>
-    /// Asserts that the next acquisition occurred at least <see cref="Brief"/> later. Tokens follow the clock in microseconds, and Redis counts whole
-    /// milliseconds.
+    /// Asserts that the next acquisition occurred at least <see cref="ShortMinHold"/> after the first. Fencing tokens follow the clock in
+    /// microseconds. The tolerance is needed because Redis measures expiration in whole milliseconds.
     /// </summary>
-    protected static void ShouldBeBriefAfter(ILockLease next, FencingToken first) =>
-        TimeSpan.FromMicroseconds(next.FencingToken.Value - first.Value).ShouldBeGreaterThan(Brief - TimeSpan.FromMilliseconds(5));
+    protected static void ShouldBeAcquiredAfterMinHold(ILockLease next, FencingToken first) =>
+        TimeSpan.FromMicroseconds(next.FencingToken.Value - first.Value).ShouldBeGreaterThan(ShortMinHold - TimeSpan.FromMilliseconds(5));
 
     /// <summary>Advances time in two steps, so that on a manual clock, a premature acquisition gets an earlier token.</summary>
-    protected async Task PassBriefAsync()
+    protected async Task PassShortMinHoldAsync()
     {
-        await Provider.PassAsync(0.9 * Brief);
-        await Provider.PassAsync(0.1 * Brief);
+        await Provider.PassAsync(0.9 * ShortMinHold);
+        await Provider.PassAsync(0.1 * ShortMinHold);
     }
 
-    /// <summary>Acquires the mutexes "a" and "b" together. The caller holds "a" for longer than <see cref="Brief"/> before it acquires "b".</summary>
-    protected async Task<T> AcquireBothLateAsync<T>(LeaseOptions firstOptions, Func<IDistributedLock, ValueTask<T>> acquire)
+    /// <summary>Acquires the mutexes "a" and "b" together. The caller holds "a" for longer than <see cref="ShortMinHold"/> before it acquires "b".</summary>
+    protected async Task<T> AcquireBothWithDelayAsync<T>(LeaseOptions firstOptions, Func<IDistributedLock, ValueTask<T>> acquire)
     {
         var second = await SeparateAsyncFlow.RunAsync(() => OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
         var both = acquire(Locks.AllOf(Locks.Mutex("a", firstOptions), Locks.Mutex("b"))).AsTask();
-        await Provider.PassAsync(2 * Brief);
+        await Provider.PassAsync(2 * ShortMinHold);
         await second.DisposeAsync();
         return await both.WithTestTimeout();
     }

@@ -4,7 +4,7 @@ namespace RedisLocking.ContractTests.MultiLocks;
 
 public abstract partial class AllOfContract<TFixture>
 {
-    private static readonly string[] Three = ["a", "b", "c"];
+    private static readonly string[] LockNames = ["a", "b", "c"];
 
     [Theory]
     [InlineData("a")]
@@ -19,7 +19,7 @@ public abstract partial class AllOfContract<TFixture>
 
         conflict.Name.ShouldBe(new LockName(held));
         conflict.RetryAfter.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromTicks(1), TimeSpan.FromSeconds(1));
-        await Provider.ShouldBeFreeAsync(Three.Where(name => name != held));
+        await Provider.ShouldBeFreeAsync(LockNames.Where(name => name != held));
     }
 
     [Fact]

@@ -16,12 +16,12 @@ public abstract partial class AllOfContract<TFixture>
 
     [Fact]
     public void AllOf_rejects_1001_locks() =>
-        Should.Throw<ArgumentException>(() => Locks.AllOf(Many(1001))).Message.ShouldContain("AllOf takes 1 to 1,000 locks; 1001 were passed.");
+        Should.Throw<ArgumentException>(() => Locks.AllOf(CreateNames(1001))).Message.ShouldContain("AllOf takes 1 to 1,000 locks; 1001 were passed.");
 
     [Fact]
     public async Task AllOf_acquires_1000_locks()
     {
-        await using var lease = await Locks.AllOf(Many(1000)).AcquireAsync(TimeSpan.Zero).AsTask().WaitAsync(TestTimeouts.LongOperation);
+        await using var lease = await Locks.AllOf(CreateNames(1000)).AcquireAsync(TimeSpan.Zero).AsTask().WaitAsync(TestTimeouts.LongOperation);
 
         lease.Parts.Count.ShouldBe(1000);
         (await lease.ReleaseAsync().AsTask().WaitAsync(TestTimeouts.LongOperation)).ShouldBeTrue();
@@ -47,11 +47,12 @@ public abstract partial class AllOfContract<TFixture>
     [Fact]
     public async Task AllOf_rejects_a_negative_wait()
     {
-        var exception = await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromTicks(-1)).WithTestTimeout());
+        var exception = await Should.ThrowAsync<ArgumentOutOfRangeException>(
+            () => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromTicks(-1)).WithTestTimeout());
 
         exception.ParamName.ShouldBe("wait");
     }
 
-    private static LockName[] Many(int count) =>
+    private static LockName[] CreateNames(int count) =>
         [.. Enumerable.Range(0, count).Select(number => new LockName("many:" + number.ToString(CultureInfo.InvariantCulture)))];
 }

@@ -42,7 +42,7 @@ public abstract partial class AllOfContract<TFixture>
         using var cancellation = new CancellationTokenSource();
         await using var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = Locks.AllOf("c", "b", "a").TryAcquireAsync(LongWait, cancellation.Token).AsTask();
-        await Provider.UntilHeldAsync("a");
+        await Provider.WaitUntilHeldAsync("a");
 
         await cancellation.CancelAsync();
 
@@ -53,7 +53,7 @@ public abstract partial class AllOfContract<TFixture>
     [Fact]
     public async Task AllOf_callers_with_opposite_lock_orders_do_not_deadlock()
     {
-        var inside = 0;
+        var holderCount = 0;
         string[][] orders = [["a", "b", "c"], ["c", "b", "a"], ["b", "c", "a"], ["c", "a"]];
 
         await Task.WhenAll(Enumerable.Range(0, 12).Select(worker => Task.Run(() => WorkAsync(worker)))).WithTestTimeout();
@@ -65,9 +65,9 @@ public abstract partial class AllOfContract<TFixture>
             for (var round = 0; round < 25; round++)
             {
                 await using var lease = await all.AcquireAsync(LongWait);
-                Interlocked.Increment(ref inside).ShouldBe(1);
+                Interlocked.Increment(ref holderCount).ShouldBe(1);
                 await Task.Yield();
-                Interlocked.Decrement(ref inside);
+                Interlocked.Decrement(ref holderCount);
             }
         }
     }
@@ -77,10 +77,10 @@ public abstract partial class AllOfContract<TFixture>
     [InlineData(1000)]
     public async Task AllOf_with_a_canceled_token_acquires_nothing(int wait)
     {
-        var cancelled = new CancellationToken(canceled: true);
+        var canceled = new CancellationToken(canceled: true);
 
         await Should.ThrowAsync<OperationCanceledException>(
-            () => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromMilliseconds(wait), cancelled).WithTestTimeout());
+            () => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromMilliseconds(wait), canceled).WithTestTimeout());
 
         await Provider.ShouldBeFreeAsync(["a", "b"]);
     }

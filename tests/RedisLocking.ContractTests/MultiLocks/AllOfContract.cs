@@ -18,7 +18,7 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
         lease.Parts.Select(part => part.LeaseId).ShouldBeUnique();
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
         lease.ThrowIfLost();
-        foreach (var name in Three)
+        foreach (var name in LockNames)
             (await OtherLocks.Mutex(name).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 

@@ -20,7 +20,8 @@ public abstract class AllOfKindsContract<TFixture>(TFixture fixture) : ProviderC
             (await OtherLocks.Semaphore("smtp", 2).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         }
 
-        await using var writer = await OtherLocks.AllOf(OtherLocks.WriteLock("catalog"), OtherLocks.WriteLock("prices")).AcquireAsync(LongWait).WithTestTimeout();
+        await using var writer = await OtherLocks.AllOf(OtherLocks.WriteLock("catalog"), OtherLocks.WriteLock("prices"))
+            .AcquireAsync(LongWait).WithTestTimeout();
     }
 
     [Fact]
@@ -39,7 +40,7 @@ public abstract class AllOfKindsContract<TFixture>(TFixture fixture) : ProviderC
     {
         var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = Locks.AllOf("c", "b", "a").AcquireAsync(LongWait).AsTask();
-        await Provider.UntilHeldAsync("a");
+        await Provider.WaitUntilHeldAsync("a");
         await using var otherKind = await OtherLocks.Semaphore("c", 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await holder.DisposeAsync();

@@ -16,7 +16,7 @@ internal static class FreeLocks
             await (await provider.OtherLocks.Mutex(name).AcquireAsync(Wait).WithTestTimeout()).DisposeAsync();
     }
 
-    public static Task UntilHeldAsync(this TestedProvider provider, LockName name) => Eventually.BecomesTrueAsync(
+    public static Task WaitUntilHeldAsync(this TestedProvider provider, LockName name) => Eventually.BecomesTrueAsync(
         async () =>
         {
             await using var lease = await provider.OtherLocks.Mutex(name).TryAcquireAsync();

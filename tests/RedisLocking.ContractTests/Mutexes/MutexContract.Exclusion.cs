@@ -5,7 +5,7 @@ namespace RedisLocking.ContractTests.Mutexes;
 public abstract partial class MutexContract<TFixture>
 {
     private const int Workers = 32;
-    private const int RoundsEach = 25;
+    private const int RoundsPerWorker = 25;
 
     [Fact]
     public async Task Mutex_protects_a_counter_from_lost_updates()
@@ -13,15 +13,16 @@ public abstract partial class MutexContract<TFixture>
         var counter = 0;
         var tokens = new List<FencingToken>();
 
-        await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => Task.Run(() => CountAsync(worker % 2 == 0 ? Locks : OtherLocks)))).WithTestTimeout();
+        var workers = Enumerable.Range(0, Workers).Select(worker => Task.Run(() => CountAsync(worker % 2 == 0 ? Locks : OtherLocks)));
+        await Task.WhenAll(workers).WithTestTimeout();
 
-        counter.ShouldBe(Workers * RoundsEach);
-        tokens.Count.ShouldBe(Workers * RoundsEach);
+        counter.ShouldBe(Workers * RoundsPerWorker);
+        tokens.Count.ShouldBe(Workers * RoundsPerWorker);
         tokens.ShouldBe(tokens.Distinct().Order());
 
         async Task CountAsync(ILockProvider locks)
         {
-            for (var round = 0; round < RoundsEach; round++)
+            for (var round = 0; round < RoundsPerWorker; round++)
             {
                 await using var lease = await locks.Mutex("counter").AcquireAsync(Timeout.InfiniteTimeSpan);
                 var seen = counter;
@@ -35,10 +36,14 @@ public abstract partial class MutexContract<TFixture>
     [Fact]
     public async Task Exactly_one_concurrent_caller_acquires_the_mutex()
     {
-        var leases = await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker =>
-            Task.Run(() => (worker % 2 == 0 ? Locks : OtherLocks).Mutex("register:alice").TryAcquireAsync().AsTask()))).WithTestTimeout();
+        var attempts = Enumerable.Range(0, Workers).Select(worker => Task.Run(() =>
+        {
+            var locks = worker % 2 == 0 ? Locks : OtherLocks;
+            return locks.Mutex("register:alice").TryAcquireAsync().AsTask();
+        }));
+        var leases = await Task.WhenAll(attempts).WithTestTimeout();
 
-        var granted = leases.OfType<ILockLease>().ShouldHaveSingleItem();
-        (await granted.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        var acquired = leases.OfType<ILockLease>().ShouldHaveSingleItem();
+        (await acquired.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 }

@@ -41,7 +41,11 @@ public abstract partial class MutexContract<TFixture>
     {
         var ran = false;
         var holder = await Locks.Mutex("nightly-report").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var running = Locks.Mutex("nightly-report").RunAsync(LongWait, (_, _) => Task.FromResult(ran = true));
+        var running = Locks.Mutex("nightly-report").RunAsync(LongWait, (_, _) =>
+        {
+            ran = true;
+            return Task.CompletedTask;
+        });
         ran.ShouldBeFalse();
 
         await holder.DisposeAsync();
@@ -76,14 +80,14 @@ public abstract partial class MutexContract<TFixture>
         var mutex = Locks.Mutex("nightly-report");
 
         var thrown = await Should.ThrowAsync<InvalidDataException>(
-            () => mutex.RunAsync((_, _) => throw new InvalidDataException("of the work")).WithTestTimeout());
+            () => mutex.RunAsync((_, _) => throw new InvalidDataException("The work failed.")).WithTestTimeout());
 
-        thrown.Message.ShouldBe("of the work");
+        thrown.Message.ShouldBe("The work failed.");
         await using var lease = await mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 
     [TimedFact]
-    public async Task Work_is_cancelled_when_its_lease_is_lost()
+    public async Task Work_is_canceled_when_its_lease_is_lost()
     {
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var running = Locks.Mutex("nightly-report", new LeaseOptions { MaxHold = MaxHold }).RunAsync(async (_, cancellationToken) =>

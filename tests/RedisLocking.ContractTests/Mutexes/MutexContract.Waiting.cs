@@ -29,14 +29,14 @@ public abstract partial class MutexContract<TFixture>
     {
         var served = new List<int>();
         var holder = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiters = Enumerable.Range(0, 8).Select(WaitAndLeaveAsync).ToArray();
+        var waiters = Enumerable.Range(0, 8).Select(AcquireAndRecordAsync).ToArray();
 
         await holder.DisposeAsync();
         await Task.WhenAll(waiters).WithTestTimeout();
 
         served.ShouldBe(Enumerable.Range(0, 8));
 
-        async Task WaitAndLeaveAsync(int position)
+        async Task AcquireAndRecordAsync(int position)
         {
             await using var lease = await Locks.Mutex("order:42").AcquireAsync(LongWait);
             served.Add(position);
@@ -62,12 +62,12 @@ public abstract partial class MutexContract<TFixture>
     {
         var holder = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var infinite = AcquireAndReleaseAsync(Timeout.InfiniteTimeSpan);
-        var longest = AcquireAndReleaseAsync(TimeSpan.MaxValue);
+        var maximum = AcquireAndReleaseAsync(TimeSpan.MaxValue);
         infinite.IsCompleted.ShouldBeFalse();
-        longest.IsCompleted.ShouldBeFalse();
+        maximum.IsCompleted.ShouldBeFalse();
 
         await holder.DisposeAsync();
-        await Task.WhenAll(infinite, longest).WithTestTimeout();
+        await Task.WhenAll(infinite, maximum).WithTestTimeout();
 
         async Task AcquireAndReleaseAsync(TimeSpan wait)
         {
@@ -76,7 +76,7 @@ public abstract partial class MutexContract<TFixture>
     }
 
     [Fact]
-    public async Task An_infinite_wait_can_be_cancelled()
+    public async Task An_infinite_wait_can_be_canceled()
     {
         using var cancellation = new CancellationTokenSource();
         await using var holder = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();

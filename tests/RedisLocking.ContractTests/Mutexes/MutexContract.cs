@@ -72,7 +72,7 @@ public abstract partial class MutexContract<TFixture>(TFixture fixture) : Provid
     public async Task Lease_ID_is_unique_and_includes_the_machine_and_process()
     {
         var ids = new List<string>();
-        for (var grant = 0; grant < 50; grant++)
+        for (var round = 0; round < 50; round++)
         {
             await using var mine = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
             await using var theirs = await OtherLocks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();

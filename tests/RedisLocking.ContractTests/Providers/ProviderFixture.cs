@@ -11,7 +11,7 @@ public abstract class ProviderFixture : IAsyncLifetime
     /// <summary>Gets the type of the provider.</summary>
     public abstract Type ProviderType { get; }
 
-    /// <summary>Returns whether the provider supports the feature that the contract covers.</summary>
+    /// <summary>Determines whether the provider supports the feature that the contract covers.</summary>
     public virtual bool Offers(Type contract) => true;
 
     /// <summary>Gets the kinds of locks that the provider supports.</summary>

@@ -12,14 +12,18 @@ namespace RedisLocking.ContractTests.Providers;
 /// <summary>Supplies the quorum provider on three independent Redis servers. It supports only mutexes, individually or with AllOf.</summary>
 public sealed class QuorumFixture : ProviderFixture
 {
+    private static readonly HashSet<Type> SupportedContracts =
+    [
+        typeof(MutexContract<>), typeof(EveryKindContract<>), typeof(AllOfContract<>),
+        typeof(DeadlockContract<>), typeof(MinHoldContract<>), typeof(ShareHeldContract<>),
+    ];
+
     private readonly List<VendorRedis> _servers = [];
     private int _tests;
 
     public override Type ProviderType => typeof(RedisQuorumLockProvider);
 
-    public override bool Offers(Type contract) =>
-        contract == typeof(MutexContract<>) || contract == typeof(EveryKindContract<>) || contract == typeof(AllOfContract<>)
-            || contract == typeof(DeadlockContract<>) || contract == typeof(MinHoldContract<>) || contract == typeof(ShareHeldContract<>);
+    public override bool Offers(Type contract) => SupportedContracts.Contains(contract);
 
     public override IReadOnlyList<HeldAs> Kinds => [HeldAs.Mutex];
 

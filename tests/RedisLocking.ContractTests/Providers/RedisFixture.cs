@@ -58,9 +58,12 @@ public class RedisFixture : ProviderFixture
             // In a Cluster, a client can be subscribed on two nodes.
             await Eventually.BecomesTrueAsync(
                 async () =>
-                    (await Task.WhenAll(server.Servers.Select(node => node.CliAsync("PUBSUB", "NUMSUB", $"{options.KeyPrefix}:wake:forced"))))
-                        .Sum(reply => reply.Items[1].Number) >= 2,
-                "both are subscribed to forced releases");
+                {
+                    var channel = $"{options.KeyPrefix}:wake:forced";
+                    var replies = await Task.WhenAll(server.Servers.Select(node => node.CliAsync("PUBSUB", "NUMSUB", channel)));
+                    return replies.Sum(reply => reply.Items[1].Number) >= 2;
+                },
+                "both providers are subscribed to forced releases");
         }
 
         public override Task PassAsync(TimeSpan time)

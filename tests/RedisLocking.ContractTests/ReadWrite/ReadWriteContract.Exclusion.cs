@@ -7,9 +7,11 @@ public abstract partial class ReadWriteContract<TFixture>
     [Fact]
     public async Task Writer_is_exclusive_and_its_token_is_greater_than_those_of_previous_readers()
     {
-        const int workers = 16, rounds = 20;
-        int readers = 0, writers = 0;
-        long latest = 0;
+        const int workers = 16;
+        const int rounds = 20;
+        var readers = 0;
+        var writers = 0;
+        long greatestToken = 0;
         var counter = 0;
 
         await Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker)))).WithTestTimeout();
@@ -29,8 +31,8 @@ public abstract partial class ReadWriteContract<TFixture>
             Interlocked.Increment(ref readers);
             await Task.Yield();
             Volatile.Read(ref writers).ShouldBe(0);
-            for (var seen = Volatile.Read(ref latest); seen < lease.FencingToken.Value; seen = Volatile.Read(ref latest))
-                Interlocked.CompareExchange(ref latest, lease.FencingToken.Value, seen);
+            for (var seen = Volatile.Read(ref greatestToken); seen < lease.FencingToken.Value; seen = Volatile.Read(ref greatestToken))
+                Interlocked.CompareExchange(ref greatestToken, lease.FencingToken.Value, seen);
             Interlocked.Decrement(ref readers);
         }
 
@@ -41,8 +43,8 @@ public abstract partial class ReadWriteContract<TFixture>
             var seen = counter;
             await Task.Yield();
             Volatile.Read(ref readers).ShouldBe(0);
-            lease.FencingToken.Value.ShouldBeGreaterThan(latest);
-            latest = lease.FencingToken.Value;
+            lease.FencingToken.Value.ShouldBeGreaterThan(greatestToken);
+            greatestToken = lease.FencingToken.Value;
             counter = seen + 1;
             Interlocked.Decrement(ref writers);
         }

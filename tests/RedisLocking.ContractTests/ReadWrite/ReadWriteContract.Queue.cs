@@ -9,7 +9,7 @@ public abstract partial class ReadWriteContract<TFixture>
     {
         var reader = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var writing = Locks.WriteLock("catalog").AcquireAsync(LongWait).AsTask();
-        await UntilAWriterWaitsAsync();
+        await WaitUntilWriterIsQueuedAsync();
         var reading = OtherLocks.ReadLock("catalog").AcquireAsync(LongWait).AsTask();
         (await Locks.ReadLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 
@@ -68,7 +68,7 @@ public abstract partial class ReadWriteContract<TFixture>
         using var cancellation = new CancellationTokenSource();
         await using var reader = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var writing = Locks.WriteLock("catalog").AcquireAsync(LongWait, cancellation.Token).AsTask();
-        await UntilAWriterWaitsAsync();
+        await WaitUntilWriterIsQueuedAsync();
         var mine = Locks.ReadLock("catalog").AcquireAsync(LongWait).AsTask();
         var theirs = OtherLocks.ReadLock("catalog").AcquireAsync(LongWait).AsTask();
 
@@ -99,7 +99,7 @@ public abstract partial class ReadWriteContract<TFixture>
         }
     }
 
-    private Task UntilAWriterWaitsAsync() => Eventually.BecomesTrueAsync(
+    private Task WaitUntilWriterIsQueuedAsync() => Eventually.BecomesTrueAsync(
         async () =>
         {
             await using var reader = await OtherLocks.ReadLock("catalog").TryAcquireAsync();

@@ -7,7 +7,7 @@ public abstract partial class UpgradeContract<TFixture>
     [Fact]
     public async Task Downgrade_admits_the_readers_at_the_head_of_the_queue()
     {
-        var writer = await WriteAsync(Locks);
+        var writer = await AcquireWriteLockAsync(Locks);
         var reading = Enumerable.Range(0, 3).Select(_ => Locks.ReadLock("catalog").AcquireAsync(LongWait).AsTask()).ToList();
         var writing = Locks.WriteLock("catalog").AcquireAsync(LongWait).AsTask();
         var behind = Locks.ReadLock("catalog").AcquireAsync(LongWait).AsTask();
@@ -29,7 +29,7 @@ public abstract partial class UpgradeContract<TFixture>
     [Fact]
     public async Task Downgrade_invalidates_the_write_lease_as_if_it_were_released()
     {
-        var writer = await WriteAsync(Locks);
+        var writer = await AcquireWriteLockAsync(Locks);
         var lost = writer.Lost;
         var reader = await writer.DowngradeAsync().WithTestTimeout();
 
@@ -39,7 +39,7 @@ public abstract partial class UpgradeContract<TFixture>
         Should.Throw<LockLostException>(writer.ThrowIfLost).Message.ShouldContain("'catalog' was downgraded");
         lost.IsCancellationRequested.ShouldBeFalse();
         reader.ThrowIfLost();
-        await (await ReadAsync(OtherLocks)).DisposeAsync();
+        await (await AcquireReadLockAsync(OtherLocks)).DisposeAsync();
         (await OtherLocks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
@@ -47,7 +47,7 @@ public abstract partial class UpgradeContract<TFixture>
     [Fact]
     public async Task Lease_can_be_upgraded_and_downgraded_repeatedly()
     {
-        var lease = await ReadAsync(Locks);
+        var lease = await AcquireReadLockAsync(Locks);
         var tokens = new List<FencingToken> { lease.FencingToken };
         for (var round = 0; round < 20; round++)
         {

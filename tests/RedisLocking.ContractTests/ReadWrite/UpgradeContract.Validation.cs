@@ -7,14 +7,14 @@ public abstract partial class UpgradeContract<TFixture>
     [Fact]
     public async Task A_writer_cannot_be_upgraded_nor_a_reader_downgraded()
     {
-        await using (var writer = await WriteAsync(Locks))
+        await using (var writer = await AcquireWriteLockAsync(Locks))
         {
             (await Should.ThrowAsync<InvalidOperationException>(() => writer.TryUpgradeAsync(LongWait).WithTestTimeout()))
                 .Message.ShouldContain("'catalog' is already a write lease");
             writer.ThrowIfLost();
         }
 
-        await using var reader = await ReadAsync(Locks);
+        await using var reader = await AcquireReadLockAsync(Locks);
         (await Should.ThrowAsync<InvalidOperationException>(() => reader.DowngradeAsync().WithTestTimeout()))
             .Message.ShouldContain("'catalog' is already a read lease");
         reader.ThrowIfLost();
@@ -39,11 +39,11 @@ public abstract partial class UpgradeContract<TFixture>
     [Fact]
     public async Task A_released_lease_is_neither_upgraded_nor_downgraded()
     {
-        var reader = await ReadAsync(Locks);
+        var reader = await AcquireReadLockAsync(Locks);
         await reader.DisposeAsync();
         (await Should.ThrowAsync<LockLostException>(() => reader.UpgradeAsync(LongWait).WithTestTimeout())).Name.ShouldBe(new LockName("catalog"));
 
-        var writer = await WriteAsync(Locks);
+        var writer = await AcquireWriteLockAsync(Locks);
         await writer.DisposeAsync();
         await Should.ThrowAsync<LockLostException>(() => writer.DowngradeAsync().WithTestTimeout());
 
@@ -66,7 +66,7 @@ public abstract partial class UpgradeContract<TFixture>
     [Fact]
     public async Task An_upgraded_lease_is_not_upgraded_again()
     {
-        var reader = await ReadAsync(Locks);
+        var reader = await AcquireReadLockAsync(Locks);
         await using var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
 
         (await Should.ThrowAsync<LockLostException>(() => reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout())).Message.ShouldContain("upgraded");
@@ -75,13 +75,14 @@ public abstract partial class UpgradeContract<TFixture>
     [Fact]
     public async Task Upgrade_with_a_negative_wait_or_a_canceled_token_changes_nothing()
     {
-        await using var reader = await ReadAsync(Locks);
-        var cancelled = new CancellationToken(canceled: true);
+        await using var reader = await AcquireReadLockAsync(Locks);
+        var canceled = new CancellationToken(canceled: true);
 
-        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => reader.TryUpgradeAsync(TimeSpan.FromTicks(-1)).WithTestTimeout())).ParamName.ShouldBe("wait");
-        await Should.ThrowAsync<OperationCanceledException>(() => reader.TryUpgradeAsync(TimeSpan.Zero, cancelled).WithTestTimeout());
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => reader.TryUpgradeAsync(TimeSpan.FromTicks(-1)).WithTestTimeout()))
+            .ParamName.ShouldBe("wait");
+        await Should.ThrowAsync<OperationCanceledException>(() => reader.TryUpgradeAsync(TimeSpan.Zero, canceled).WithTestTimeout());
 
         reader.ThrowIfLost();
-        await using var other = await ReadAsync(OtherLocks);
+        await using var other = await AcquireReadLockAsync(OtherLocks);
     }
 }

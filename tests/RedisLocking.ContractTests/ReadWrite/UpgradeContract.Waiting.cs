@@ -7,8 +7,8 @@ public abstract partial class UpgradeContract<TFixture>
     [Fact]
     public async Task Upgrade_waits_for_other_readers_and_precedes_waiting_writers()
     {
-        var reader = await ReadAsync(Locks);
-        var other = await ReadAsync(OtherLocks);
+        var reader = await AcquireReadLockAsync(Locks);
+        var other = await AcquireReadLockAsync(OtherLocks);
         var writing = Locks.WriteLock("catalog").AcquireAsync(LongWait).AsTask();
         var upgrading = reader.UpgradeAsync(LongWait).AsTask();
         upgrading.IsCompleted.ShouldBeFalse();
@@ -26,10 +26,10 @@ public abstract partial class UpgradeContract<TFixture>
     [Fact]
     public async Task Pending_upgrade_blocks_new_readers()
     {
-        var reader = await ReadAsync(Locks);
-        var other = await ReadAsync(OtherLocks);
+        var reader = await AcquireReadLockAsync(Locks);
+        var other = await AcquireReadLockAsync(OtherLocks);
         var upgrading = reader.UpgradeAsync(LongWait).AsTask();
-        await UntilAnUpgradeWaitsAsync();
+        await WaitUntilUpgradeIsQueuedAsync();
         var late = OtherLocks.ReadLock("catalog").AcquireAsync(LongWait).AsTask();
 
         (await Locks.ReadLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
@@ -44,10 +44,10 @@ public abstract partial class UpgradeContract<TFixture>
     [Fact]
     public async Task Second_upgrade_is_rejected_immediately_regardless_of_its_wait()
     {
-        var first = await ReadAsync(Locks);
-        var second = await ReadAsync(OtherLocks);
+        var first = await AcquireReadLockAsync(Locks);
+        var second = await AcquireReadLockAsync(OtherLocks);
         var upgrading = first.UpgradeAsync(LongWait).AsTask();
-        await UntilAnUpgradeWaitsAsync();
+        await WaitUntilUpgradeIsQueuedAsync();
 
         (await second.TryUpgradeAsync(Timeout.InfiniteTimeSpan).WithTestTimeout()).ShouldBeNull();
         (await Should.ThrowAsync<LockConflictException>(() => second.UpgradeAsync(LongWait).WithTestTimeout())).Name.ShouldBe(new LockName("catalog"));
@@ -61,8 +61,8 @@ public abstract partial class UpgradeContract<TFixture>
     [Fact]
     public async Task Upgrade_without_a_wait_fails_while_others_read_and_keeps_the_read_lease()
     {
-        var reader = await ReadAsync(Locks);
-        var other = await ReadAsync(OtherLocks);
+        var reader = await AcquireReadLockAsync(Locks);
+        var other = await AcquireReadLockAsync(OtherLocks);
 
         (await reader.TryUpgradeAsync(TimeSpan.Zero).WithTestTimeout()).ShouldBeNull();
         await Should.ThrowAsync<LockConflictException>(() => reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout());
@@ -76,8 +76,8 @@ public abstract partial class UpgradeContract<TFixture>
     [TimedFact]
     public async Task Upgrade_that_times_out_keeps_the_read_lease_and_admits_the_readers_behind_it()
     {
-        var reader = await ReadAsync(Locks);
-        var other = await ReadAsync(Locks);
+        var reader = await AcquireReadLockAsync(Locks);
+        var other = await AcquireReadLockAsync(Locks);
         var upgrading = reader.TryUpgradeAsync(ShortWait).AsTask();
         var behind = Locks.ReadLock("catalog").AcquireAsync(LongWait).AsTask();
         behind.IsCompleted.ShouldBeFalse();
@@ -96,16 +96,16 @@ public abstract partial class UpgradeContract<TFixture>
     public async Task Canceled_upgrade_keeps_the_read_lease()
     {
         using var cancellation = new CancellationTokenSource();
-        var reader = await ReadAsync(Locks);
-        await using var other = await ReadAsync(OtherLocks);
+        var reader = await AcquireReadLockAsync(Locks);
+        await using var other = await AcquireReadLockAsync(OtherLocks);
         var upgrading = reader.UpgradeAsync(LongWait, cancellation.Token).AsTask();
-        await UntilAnUpgradeWaitsAsync();
+        await WaitUntilUpgradeIsQueuedAsync();
 
         await cancellation.CancelAsync();
 
         await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithTestTimeout());
         reader.ThrowIfLost();
-        await (await ReadAsync(OtherLocks)).DisposeAsync();
+        await (await AcquireReadLockAsync(OtherLocks)).DisposeAsync();
         (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
@@ -115,17 +115,17 @@ public abstract partial class UpgradeContract<TFixture>
         for (var round = 0; round < 50; round++)
         {
             using var cancellation = new CancellationTokenSource();
-            var reader = await ReadAsync(Locks);
-            var other = await ReadAsync(OtherLocks);
-            var upgrading = UpgradeAndLeaveAsync(reader, cancellation.Token);
+            var reader = await AcquireReadLockAsync(Locks);
+            var other = await AcquireReadLockAsync(OtherLocks);
+            var upgrading = UpgradeAndReleaseAsync(reader, cancellation.Token);
 
             await Task.WhenAll(Task.Run(cancellation.Cancel), Task.Run(() => other.DisposeAsync().AsTask()), upgrading).WithTestTimeout();
 
             await reader.DisposeAsync();
-            await (await WriteAsync(Locks)).DisposeAsync();
+            await (await AcquireWriteLockAsync(Locks)).DisposeAsync();
         }
 
-        static async Task UpgradeAndLeaveAsync(ILockLease reader, CancellationToken cancellationToken)
+        static async Task UpgradeAndReleaseAsync(ILockLease reader, CancellationToken cancellationToken)
         {
             try
             {
@@ -141,25 +141,25 @@ public abstract partial class UpgradeContract<TFixture>
     [Fact]
     public async Task Releasing_the_reader_fails_its_pending_upgrade()
     {
-        var reader = await ReadAsync(Locks);
-        var other = await ReadAsync(OtherLocks);
+        var reader = await AcquireReadLockAsync(Locks);
+        var other = await AcquireReadLockAsync(OtherLocks);
         var upgrading = reader.TryUpgradeAsync(LongWait).AsTask();
-        await UntilAnUpgradeWaitsAsync();
+        await WaitUntilUpgradeIsQueuedAsync();
 
         (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         await Should.ThrowAsync<LockLostException>(() => upgrading.WithTestTimeout());
         await other.DisposeAsync();
-        await (await WriteAsync(OtherLocks)).DisposeAsync();
+        await (await AcquireWriteLockAsync(OtherLocks)).DisposeAsync();
     }
 
     [Fact]
     public async Task Disposing_the_provider_fails_a_pending_upgrade()
     {
-        var reader = await ReadAsync(Locks);
-        await using var other = await ReadAsync(OtherLocks);
+        var reader = await AcquireReadLockAsync(Locks);
+        await using var other = await AcquireReadLockAsync(OtherLocks);
         var upgrading = reader.TryUpgradeAsync(LongWait).AsTask();
-        await UntilAnUpgradeWaitsAsync();
+        await WaitUntilUpgradeIsQueuedAsync();
 
         var disposing = Provider.DisposeLocksAsync().AsTask();
 
@@ -168,11 +168,11 @@ public abstract partial class UpgradeContract<TFixture>
         await disposing.WithTestTimeout();
     }
 
-    private Task UntilAnUpgradeWaitsAsync() => Eventually.BecomesTrueAsync(
+    private Task WaitUntilUpgradeIsQueuedAsync() => Eventually.BecomesTrueAsync(
         async () =>
         {
             await using var reader = await OtherLocks.ReadLock("catalog").TryAcquireAsync();
             return reader is null;
         },
-        "the upgrade waited");
+        "the upgrade is waiting");
 }

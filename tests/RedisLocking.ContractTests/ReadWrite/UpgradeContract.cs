@@ -13,7 +13,7 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
     [Fact]
     public async Task Only_reader_upgrades_immediately()
     {
-        var reader = await ReadAsync(Locks);
+        var reader = await AcquireReadLockAsync(Locks);
 
         await using var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
 
@@ -32,7 +32,7 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
     [Fact]
     public async Task Upgrade_invalidates_the_read_lease_as_if_it_were_released()
     {
-        var reader = await ReadAsync(Locks);
+        var reader = await AcquireReadLockAsync(Locks);
         var lost = reader.Lost;
         var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
 
@@ -70,10 +70,12 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
     [TimedFact]
     public async Task Read_then_upgrade_loses_no_updates()
     {
-        const int workers = 12, rounds = 10;
+        const int workers = 12;
+        const int rounds = 10;
         var counter = 0;
 
-        await Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker % 2 == 0 ? Locks : OtherLocks)))).WithTestTimeout();
+        var tasks = Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker % 2 == 0 ? Locks : OtherLocks)));
+        await Task.WhenAll(tasks).WithTestTimeout();
 
         counter.ShouldBe(workers * rounds);
 
@@ -95,7 +97,8 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
         }
     }
 
-    private static async Task<ILockLease> ReadAsync(ILockProvider locks) => await locks.ReadLock("catalog").AcquireAsync(LongWait).WithTestTimeout();
+    private static async Task<ILockLease> AcquireReadLockAsync(ILockProvider locks) => await locks.ReadLock("catalog").AcquireAsync(LongWait).WithTestTimeout();
 
-    private static async Task<ILockLease> WriteAsync(ILockProvider locks) => await locks.WriteLock("catalog").AcquireAsync(LongWait).WithTestTimeout();
+    private static async Task<ILockLease> AcquireWriteLockAsync(ILockProvider locks) =>
+        await locks.WriteLock("catalog").AcquireAsync(LongWait).WithTestTimeout();
 }

@@ -27,7 +27,7 @@ public abstract partial class SemaphoreContract<TFixture>
     [Fact]
     public async Task Larger_semaphore_size_takes_effect_immediately()
     {
-        await AcquirePermitsAsync(2, of: 2);
+        await AcquirePermitsAsync(2, size: 2);
         (await Locks.Semaphore("smtp", 2).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 
         await using var third = await OtherLocks.Semaphore("smtp", 3).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
@@ -38,7 +38,7 @@ public abstract partial class SemaphoreContract<TFixture>
     [Fact]
     public async Task Larger_semaphore_size_admits_existing_waiters_before_the_caller_that_set_it()
     {
-        await AcquirePermitsAsync(2, of: 2);
+        await AcquirePermitsAsync(2, size: 2);
         var first = Locks.Semaphore("smtp", 2).AcquireAsync(LongWait).AsTask();
         var second = Locks.Semaphore("smtp", 4).AcquireAsync(LongWait).AsTask();
 
@@ -52,7 +52,7 @@ public abstract partial class SemaphoreContract<TFixture>
     [Fact]
     public async Task Smaller_semaphore_size_evicts_no_holder_and_admits_no_caller_until_there_is_room()
     {
-        var holders = await AcquirePermitsAsync(3, of: 3);
+        var holders = await AcquirePermitsAsync(3, size: 3);
         (await Locks.Semaphore("smtp", 1).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await holders[0].DisposeAsync();
         (await OtherLocks.Semaphore("smtp", 1).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();

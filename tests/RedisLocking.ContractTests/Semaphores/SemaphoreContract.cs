@@ -10,7 +10,7 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
     [Fact]
     public async Task Semaphore_admits_as_many_holders_as_it_has_permits()
     {
-        var holders = await AcquirePermitsAsync(5, of: 5);
+        var holders = await AcquirePermitsAsync(5, size: 5);
 
         foreach (var locks in new[] { Locks, OtherLocks })
             (await locks.Semaphore("smtp", 5).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
@@ -25,7 +25,7 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
     [Fact]
     public async Task Permit_that_is_released_twice_is_freed_only_once()
     {
-        var holders = await AcquirePermitsAsync(2, of: 2);
+        var holders = await AcquirePermitsAsync(2, size: 2);
         await holders[0].DisposeAsync();
         await holders[0].DisposeAsync();
         (await holders[0].ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -39,15 +39,15 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
     public async Task Waiters_acquire_permits_in_arrival_order()
     {
         var served = new List<int>();
-        var holders = await AcquirePermitsAsync(2, of: 2);
-        var waiters = Enumerable.Range(0, 8).Select(WaitAndLeaveAsync).ToArray();
+        var holders = await AcquirePermitsAsync(2, size: 2);
+        var waiters = Enumerable.Range(0, 8).Select(AcquireAndRecordAsync).ToArray();
 
         await holders[1].DisposeAsync();
         await Task.WhenAll(waiters).WithTestTimeout();
 
         served.ShouldBe(Enumerable.Range(0, 8));
 
-        async Task WaitAndLeaveAsync(int position)
+        async Task AcquireAndRecordAsync(int position)
         {
             await using var lease = await Locks.Semaphore("smtp", 2).AcquireAsync(LongWait);
             served.Add(position);
@@ -57,10 +57,10 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
     [Fact]
     public async Task All_permits_are_free_after_the_last_holder_releases()
     {
-        foreach (var holder in await AcquirePermitsAsync(100, of: 100))
+        foreach (var holder in await AcquirePermitsAsync(100, size: 100))
             (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        foreach (var holder in await AcquirePermitsAsync(100, of: 100))
+        foreach (var holder in await AcquirePermitsAsync(100, size: 100))
             (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
@@ -68,33 +68,41 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
     public async Task There_are_never_more_holders_than_permits()
     {
         const int permits = 3;
-        int holders = 0, maxHolders = 0, grants = 0;
+        const int workers = 24;
+        const int rounds = 20;
+        var holders = 0;
+        var maxHolders = 0;
+        var acquisitions = 0;
 
-        await Task.WhenAll(Enumerable.Range(0, 24).Select(worker => Task.Run(() => WorkAsync(worker % 2 == 0 ? Locks : OtherLocks)))).WithTestTimeout();
+        var tasks = Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker % 2 == 0 ? Locks : OtherLocks)));
+        await Task.WhenAll(tasks).WithTestTimeout();
 
-        grants.ShouldBe(24 * 20);
+        acquisitions.ShouldBe(workers * rounds);
         maxHolders.ShouldBeInRange(1, permits);
 
         async Task WorkAsync(ILockProvider locks)
         {
-            for (var round = 0; round < 20; round++)
+            for (var round = 0; round < rounds; round++)
             {
                 await using var lease = await locks.Semaphore("smtp", permits).AcquireAsync(LongWait);
-                var now = Interlocked.Increment(ref holders);
-                for (var seen = Volatile.Read(ref maxHolders); seen < now; seen = Volatile.Read(ref maxHolders))
-                    Interlocked.CompareExchange(ref maxHolders, now, seen);
-                Interlocked.Increment(ref grants);
+                var currentHolders = Interlocked.Increment(ref holders);
+                for (var seen = Volatile.Read(ref maxHolders); seen < currentHolders; seen = Volatile.Read(ref maxHolders))
+                    Interlocked.CompareExchange(ref maxHolders, currentHolders, seen);
+                Interlocked.Increment(ref acquisitions);
                 await Task.Yield();
                 Interlocked.Decrement(ref holders);
             }
         }
     }
 
-    private async Task<List<ILockLease>> AcquirePermitsAsync(int permits, int of)
+    private async Task<List<ILockLease>> AcquirePermitsAsync(int count, int size)
     {
         var holders = new List<ILockLease>();
-        for (var permit = 0; permit < permits; permit++)
-            holders.Add(await (permit % 2 == 0 ? Locks : OtherLocks).Semaphore("smtp", of).AcquireAsync(TimeSpan.Zero).WithTestTimeout());
+        for (var permit = 0; permit < count; permit++)
+        {
+            var locks = permit % 2 == 0 ? Locks : OtherLocks;
+            holders.Add(await locks.Semaphore("smtp", size).AcquireAsync(TimeSpan.Zero).WithTestTimeout());
+        }
         return holders;
     }
 }

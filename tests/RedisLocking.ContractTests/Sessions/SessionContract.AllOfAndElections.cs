@@ -94,7 +94,7 @@ public abstract partial class SessionContract<TFixture>
     [TimedFact]
     public async Task Closing_a_session_fails_its_pending_campaign()
     {
-        await using var leads = await OtherLocks.Election("billing").CampaignAsync("first").WithTestTimeout();
+        await using var leader = await OtherLocks.Election("billing").CampaignAsync("first").WithTestTimeout();
         var session = await OpenAsync();
         var campaign = session.Election("billing").CampaignAsync("second").AsTask();
         await Provider.PassAsync(ShortWait);

@@ -109,7 +109,8 @@ public abstract partial class SessionContract<TFixture>
 
             foreach (var acquire in acquires)
             {
-                if (await Task.WhenAny(acquire).WithTestTimeout() is { IsFaulted: true })
+                await Task.WhenAny(acquire).WithTestTimeout();
+                if (acquire.IsFaulted)
                     acquire.Exception!.InnerException.ShouldBeOfType<ObjectDisposedException>();
                 else
                     Should.Throw<LockLostException>((await acquire).ThrowIfLost);

@@ -7,8 +7,10 @@ public abstract partial class SessionContract<TFixture>
     [Fact]
     public async Task Session_TTL_out_of_range_is_rejected()
     {
-        foreach (var ttl in
-            new[] { TimeSpan.Zero, LeaseOptions.MinTtl - TimeSpan.FromTicks(1), LeaseOptions.MaxTtl + TimeSpan.FromTicks(1), Timeout.InfiniteTimeSpan })
+        TimeSpan[] invalidTtls =
+            [TimeSpan.Zero, LeaseOptions.MinTtl - TimeSpan.FromTicks(1), LeaseOptions.MaxTtl + TimeSpan.FromTicks(1), Timeout.InfiniteTimeSpan];
+
+        foreach (var ttl in invalidTtls)
             (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await Locks.OpenSessionAsync(ttl))).ParamName.ShouldBe("ttl");
     }
 

@@ -87,19 +87,19 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
     public async Task Administration_shows_a_session_lock_and_can_force_release_it_without_affecting_the_session()
     {
         await using var session = await OpenAsync();
-        var taken = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var kept = await session.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var revoked = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var unaffected = await session.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         var seen = (await OtherAdministration.FindAsync("order:42").WithTestTimeout()).ShouldNotBeNull();
         seen.Type.ShouldBe(LockType.Mutex);
         var holder = seen.Holders.ShouldHaveSingleItem();
-        holder.LeaseId.ShouldBe(taken.LeaseId);
+        holder.LeaseId.ShouldBe(revoked.LeaseId);
         holder.ProcessId.ShouldBe(Environment.ProcessId);
         holder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromTicks(1), LongTtl);
-        (await OtherAdministration.ForceReleaseAsync("order:42").WithTestTimeout()).ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(taken.FencingToken);
+        (await OtherAdministration.ForceReleaseAsync("order:42").WithTestTimeout()).ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(revoked.FencingToken);
 
-        await Eventually.BecomesTrueAsync(() => taken.Lost.IsCancellationRequested, "the holder is notified");
-        kept.ThrowIfLost();
+        await Eventually.BecomesTrueAsync(() => revoked.Lost.IsCancellationRequested, "the holder is notified");
+        unaffected.ThrowIfLost();
         session.Lost.IsCancellationRequested.ShouldBeFalse();
         (await OtherLocks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldNotBeNull();
     }
