@@ -36,6 +36,7 @@ public sealed class EveryStoreRunsEveryContract
             .SelectMany(assembly => Assembly.Load(assembly).GetExportedTypes())
             .Where(type => !type.IsAbstract && type.IsAssignableTo(typeof(IVersionedStore)));
 
-        Fixtures.Select(fixture => ((StoreFixture)Activator.CreateInstance(fixture)!).StoreType).Distinct().ShouldBe(stores, ignoreOrder: true);
+        var tested = Fixtures.Select(fixture => ((StoreFixture)Activator.CreateInstance(fixture)!).StoreType).Distinct();
+        tested.ShouldBe(stores, ignoreOrder: true);
     }
 }

@@ -15,8 +15,10 @@ public sealed class StoreMetricsTests : DedicatedRedisTestBase
     public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
-        _services = new ServiceCollection().AddSingleton<IMeterFactory>(_measured)
-            .AddRedisOptimisticStore(Server.ConnectionString, options => options.OperationDeadline = TestTimeouts.ServerCall).BuildServiceProvider();
+        _services = new ServiceCollection()
+            .AddSingleton<IMeterFactory>(_measured)
+            .AddRedisOptimisticStore(Server.ConnectionString, options => options.OperationDeadline = TestTimeouts.ServerCall)
+            .BuildServiceProvider();
     }
 
     public override async ValueTask DisposeAsync()
@@ -31,10 +33,12 @@ public sealed class StoreMetricsTests : DedicatedRedisTestBase
     {
         await Store.PutAsync("a", 1);
         await Store.Sequence("invoice").NextAsync(1);
-        await Server.CliAsync("SET", "store:{b}", "of another program");
+        await Server.CliAsync("SET", "store:{b}", "unrelated data");
         await Should.ThrowAsync<StoreUnavailableException>(async () => await Store.PutAsync("b", 1));
 
-        (Calls("transact", "answered"), Calls("sequence", "answered"), Calls("transact", "failed")).ShouldBe((1, 1, 1));
+        CountCalls("transact", "answered").ShouldBe(1);
+        CountCalls("sequence", "answered").ShouldBe(1);
+        CountCalls("transact", "failed").ShouldBe(1);
     }
 
     [Fact]
@@ -42,11 +46,11 @@ public sealed class StoreMetricsTests : DedicatedRedisTestBase
     {
         await Store.CountAsync(KeyRange.All);
         await Task.WhenAll(Enumerable.Range(0, 600).Select(async index => await Store.PutAsync($"key:{index}", index)));
-        var before = Calls("list", "answered");
+        var before = CountCalls("list", "answered");
 
         (await Store.ListAsync<int>(KeyRange.All, limit: 1000)).Entries.Count.ShouldBe(250);
 
-        Calls("list", "answered").ShouldBe(before + 1);
+        CountCalls("list", "answered").ShouldBe(before + 1);
         (await Store.ListAllAsync<int>(KeyRange.All).CountAsync()).ShouldBe(600);
     }
 
@@ -71,6 +75,6 @@ public sealed class StoreMetricsTests : DedicatedRedisTestBase
         _measured.Sum("redislocking.store.history.misses", "").ShouldBe(1);
     }
 
-    private int Calls(string operation, string result) =>
+    private int CountCalls(string operation, string result) =>
         _measured.Count("redislocking.store.call.duration", $"redislocking.operation={operation} redislocking.result={result}");
 }

@@ -6,9 +6,9 @@ namespace RedisLocking.Optimistic.Tests.Calls;
 [Tier.System]
 public sealed class BatchedCallTests : DedicatedRedisTestBase
 {
-    private const int InFlight = 2;
+    private const int UnbatchedCalls = 2;
     private const int MaxInFlight = 64;
-    private const int Waiting = 60;
+    private const int QueuedCalls = 60;
 
     private TcpProxy _network = null!;
     private RedisVersionedStore _store = null!;
@@ -27,13 +27,13 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
     {
         var before = _network.ScriptCalls;
         _network.HoldReplies();
-        var puts = Enumerable.Range(0, InFlight + Waiting).Select(key => _store.PutAsync($"key:{key}", key).AsTask()).ToList();
+        var puts = Enumerable.Range(0, UnbatchedCalls + QueuedCalls).Select(key => _store.PutAsync($"key:{key}", key).AsTask()).ToList();
         _network.PassReplies();
 
         var entries = await Task.WhenAll(puts).WithTestTimeout();
 
-        (_network.ScriptCalls - before).ShouldBe(InFlight + 2, "two calls are sent immediately, and the rest are sent in two batches");
-        entries.Select(entry => (entry.Key, entry.Value)).ShouldBe(Enumerable.Range(0, InFlight + Waiting).Select(key => ($"key:{key}", key)));
+        (_network.ScriptCalls - before).ShouldBe(UnbatchedCalls + 2, "two calls are sent immediately, and the rest are sent in two batches");
+        entries.Select(entry => (entry.Key, entry.Value)).ShouldBe(Enumerable.Range(0, UnbatchedCalls + QueuedCalls).Select(key => ($"key:{key}", key)));
         entries.Select(entry => entry.ModifyRevision).Distinct().Count().ShouldBe(entries.Length);
         (await _store.GetAllAsync<int>(entries.Select(entry => entry.Key))).ShouldBe(entries);
     }
@@ -44,9 +44,11 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
         await Server.CliAsync("SET", "store:{key:7}", "x");
         await _store.PutAsync("key:9", "text");
         _network.HoldReplies();
-        var calls = Enumerable.Range(0, InFlight + Waiting).Select(key => _store.Txn()
-            .If(key == 9 ? Compare.Value("key:9").Greater(3) : Compare.Absent($"other:{key}"))
-            .Then(Op.Put($"key:{key}", key)).CommitAsync().AsTask()).ToList();
+        var calls = Enumerable.Range(0, UnbatchedCalls + QueuedCalls).Select(key =>
+        {
+            var condition = key == 9 ? Compare.Value("key:9").Greater(3) : Compare.Absent($"other:{key}");
+            return _store.Txn().If(condition).Then(Op.Put($"key:{key}", key)).CommitAsync().AsTask();
+        }).ToList();
         _network.PassReplies();
 
         await Should.ThrowAsync<Exception>(Task.WhenAll(calls)).WithTestTimeout();
@@ -63,8 +65,9 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
     {
         var entry = await _store.PutAsync("a", 0);
         _network.HoldReplies();
-        var puts = Enumerable.Range(0, InFlight + Waiting)
-            .Select(value => _store.Txn().If(Compare.Version("a").Equal(entry.Version)).Then(Op.Put("a", value)).CommitAsync().AsTask()).ToList();
+        var puts = Enumerable.Range(0, UnbatchedCalls + QueuedCalls)
+            .Select(value => _store.Txn().If(Compare.Version("a").Equal(entry.Version)).Then(Op.Put("a", value)).CommitAsync().AsTask())
+            .ToList();
         _network.PassReplies();
 
         var results = await Task.WhenAll(puts).WithTestTimeout();
@@ -80,13 +83,13 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
         var before = _network.ScriptCalls;
         _network.HoldReplies();
         var puts = Enumerable.Range(0, 8).Select(key => _store.PutAsync($"key:{key}", text).AsTask()).ToList();
-        var numbers = Enumerable.Range(0, InFlight + Waiting).Select(_ => _store.Sequence("invoice").NextAsync(3).AsTask()).ToList();
+        var numbers = Enumerable.Range(0, UnbatchedCalls + QueuedCalls).Select(_ => _store.Sequence("invoice").NextAsync(3).AsTask()).ToList();
         _network.PassReplies();
 
         await Task.WhenAll(puts).WithTestTimeout();
         (await Task.WhenAll(numbers).WithTestTimeout()).SelectMany(range => range.Numbers())
-            .ShouldBe(Enumerable.Range(1, 3 * (InFlight + Waiting)).Select(number => (long)number), ignoreOrder: true);
-        (_network.ScriptCalls - before).ShouldBe(8 + InFlight + 2);
+            .ShouldBe(Enumerable.Range(1, 3 * (UnbatchedCalls + QueuedCalls)).Select(number => (long)number), ignoreOrder: true);
+        (_network.ScriptCalls - before).ShouldBe(8 + UnbatchedCalls + 2);
     }
 
     [Fact]
@@ -96,12 +99,12 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
         await using var shortDeadlineStore = CreateStore(TimeSpan.FromSeconds(1), time);
         await shortDeadlineStore.PutAsync("connect", 1);
         _network.HoldReplies();
-        var sent = Enumerable.Range(0, InFlight).Select(key => shortDeadlineStore.PutAsync($"sent:{key}", 1).AsTask()).ToList();
+        var sent = Enumerable.Range(0, UnbatchedCalls).Select(key => shortDeadlineStore.PutAsync($"sent:{key}", 1).AsTask()).ToList();
 
         // Each of these calls fills a batch, so no further calls are sent when the first replies are slow.
         var large = Enumerable.Range(0, MaxInFlight).Select(key => shortDeadlineStore.PutAsync($"large:{key}", new string('a', 40_000)).AsTask()).ToList();
         using var cancellation = new CancellationTokenSource();
-        var canceled = shortDeadlineStore.PutAsync("cancelled", 1, cancellation.Token).AsTask();
+        var canceled = shortDeadlineStore.PutAsync("canceled", 1, cancellation.Token).AsTask();
         var late = shortDeadlineStore.PutAsync("late", 1).AsTask();
         await cancellation.CancelAsync();
         time.Advance(TimeSpan.FromSeconds(1));
@@ -113,7 +116,7 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
         (await Should.ThrowAsync<StoreUnavailableException>(late).WithTestTimeout()).MayHaveHappened.ShouldBeFalse();
         _network.PassReplies();
 
-        (await _store.GetAsync<int>("cancelled")).ShouldBeNull();
+        (await _store.GetAsync<int>("canceled")).ShouldBeNull();
         (await _store.GetAsync<int>("late")).ShouldBeNull();
     }
 

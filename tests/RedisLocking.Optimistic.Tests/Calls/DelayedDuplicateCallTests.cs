@@ -30,11 +30,11 @@ public sealed class DelayedDuplicateCallTests : DedicatedRedisTestBase
     [Fact]
     public async Task Delayed_duplicate_of_a_rejected_put_has_no_effect()
     {
-        var first = _network.DetainNextRequestContaining("seat:7");
+        var delayedRequest = _network.DetainNextRequestContaining("seat:7");
         await Should.ThrowAsync<VersionConflictException>(() => _store.PutAsync("seat:7", "ann", Expected.Absent).WithTestTimeout());
         await _otherStore.DeleteAsync("seat:7");
 
-        await first.DeliverAsync().WithTestTimeout();
+        await delayedRequest.DeliverAsync().WithTestTimeout();
 
         (await _otherStore.GetAsync<string>("seat:7")).ShouldBeNull();
     }
@@ -42,11 +42,11 @@ public sealed class DelayedDuplicateCallTests : DedicatedRedisTestBase
     [Fact]
     public async Task Delayed_duplicate_of_a_delete_that_found_nothing_does_not_delete_a_newer_entry()
     {
-        var first = _network.DetainNextRequestContaining("seat:8");
+        var delayedRequest = _network.DetainNextRequestContaining("seat:8");
         await _store.DeleteAsync("seat:8").WithTestTimeout();
         var later = await _otherStore.PutAsync("seat:8", "ann");
 
-        await first.DeliverAsync().WithTestTimeout();
+        await delayedRequest.DeliverAsync().WithTestTimeout();
 
         (await _otherStore.GetAsync<string>("seat:8")).ShouldBe(later);
     }
@@ -54,12 +54,12 @@ public sealed class DelayedDuplicateCallTests : DedicatedRedisTestBase
     [Fact]
     public async Task Delayed_duplicate_of_a_failed_transaction_has_no_effect()
     {
-        var first = _network.DetainNextRequestContaining("seat:7");
+        var delayedRequest = _network.DetainNextRequestContaining("seat:7");
         await Should.ThrowAsync<InvalidOperationException>(
             () => _store.Txn().If(Compare.Value("seat:7").Greater(3)).Then(Op.Put("a", 1)).CommitAsync().WithTestTimeout());
         await _otherStore.PutAsync("seat:7", 4);
 
-        await first.DeliverAsync().WithTestTimeout();
+        await delayedRequest.DeliverAsync().WithTestTimeout();
 
         (await _otherStore.GetAsync<int>("a")).ShouldBeNull();
     }
@@ -67,29 +67,29 @@ public sealed class DelayedDuplicateCallTests : DedicatedRedisTestBase
     [Fact]
     public async Task Delayed_duplicate_of_a_failed_return_does_not_reissue_sequence_numbers()
     {
-        var ours = _store.Sequence("invoice");
-        var theirs = _otherStore.Sequence("invoice");
-        var one = await ours.NextAsync();
-        var two = await theirs.NextAsync();
-        var first = _network.DetainNextRequestContaining("{invoice}");
-        (await ours.TryReturnAsync(one).WithTestTimeout()).ShouldBeFalse();
-        (await theirs.TryReturnAsync(two)).ShouldBeTrue();
+        var sequence = _store.Sequence("invoice");
+        var otherSequence = _otherStore.Sequence("invoice");
+        var firstRange = await sequence.NextAsync();
+        var secondRange = await otherSequence.NextAsync();
+        var delayedRequest = _network.DetainNextRequestContaining("{invoice}");
+        (await sequence.TryReturnAsync(firstRange).WithTestTimeout()).ShouldBeFalse();
+        (await otherSequence.TryReturnAsync(secondRange)).ShouldBeTrue();
 
-        await first.DeliverAsync().WithTestTimeout();
+        await delayedRequest.DeliverAsync().WithTestTimeout();
 
-        (await theirs.PeekAsync()).ShouldBe(2);
+        (await otherSequence.PeekAsync()).ShouldBe(2);
     }
 
     [Fact]
     public async Task Delayed_duplicate_of_a_failed_compaction_does_not_trim_a_newer_history()
     {
-        var first = _network.DetainNextRequestContaining("compact");
+        var delayedRequest = _network.DetainNextRequestContaining("compact");
         await Should.ThrowAsync<InvalidOperationException>(() => _store.History.CompactAsync(StoreLimits.MaxNumber).AsTask().WithTestTimeout());
         await _otherStore.History.EnableAsync(new HistoryLimits());
         var kept = await _otherStore.PutAsync("a", 1);
         await _otherStore.PutAsync("a", 2);
 
-        await first.DeliverAsync().WithTestTimeout();
+        await delayedRequest.DeliverAsync().WithTestTimeout();
 
         (await _otherStore.GetAsOfAsync<int>("a", kept.ModifyRevision)).ShouldBe(kept);
     }

@@ -13,20 +13,20 @@ public sealed class FailingClientTests
     [InlineData(typeof(TaskCanceledException))]
     [InlineData(typeof(InvalidOperationException))]
     [InlineData(typeof(ArgumentException))]
-    public async Task Put_fails_with_an_unknown_outcome_for_any_client_exception(Type thrown)
+    public async Task Put_fails_with_an_unknown_outcome_for_any_client_exception(Type exceptionType)
     {
         await using var server = await RedisServer.StartAsync();
         await using var real = await ConnectionMultiplexer.ConnectAsync($"{server.ConnectionString},connectTimeout=30000");
         var database = ResultOverrideProxy.Create(
             real.GetDatabase(),
             typeof(Task<RedisResult>),
-            Task.FromException<RedisResult>((Exception)Activator.CreateInstance(thrown)!));
+            Task.FromException<RedisResult>((Exception)Activator.CreateInstance(exceptionType)!));
         var client = ResultOverrideProxy.Create<IConnectionMultiplexer>(real, typeof(IDatabase), real.GetDatabase());
         await using var store = new RedisVersionedStore(client, new RedisStoreOptions { OperationDeadline = TimeSpan.FromSeconds(5) });
 
         // The first call queries the server topology, and doesn't send the put if that query fails.
         await store.PutAsync("first", 1).WithTestTimeout();
-        ((ResultOverrideProxy)client).Return(database);
+        ((ResultOverrideProxy)client).SetResult(database);
 
         (await Should.ThrowAsync<StoreUnavailableException>(store.PutAsync("a", 1).AsTask()).WithTestTimeout()).MayHaveHappened.ShouldBeTrue();
     }
@@ -56,7 +56,7 @@ public sealed class FailingClientTests
             return proxy;
         }
 
-        internal void Return(object result) => _rule.Result = result;
+        internal void SetResult(object result) => _rule.Result = result;
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
             targetMethod!.ReturnType == _rule.Returns ? _rule.Result : targetMethod.Invoke(_rule.Real, args);

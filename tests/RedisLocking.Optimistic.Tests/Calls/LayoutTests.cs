@@ -8,7 +8,7 @@ namespace RedisLocking.Optimistic.Tests.Calls;
 public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
     private readonly RedisServer _server = fixture.Server;
-    private readonly RedisVersionedStore _store = new(Options(fixture.Server));
+    private readonly RedisVersionedStore _store = new(CreateOptions(fixture.Server));
 
     public async ValueTask InitializeAsync() => await _server.CliAsync("FLUSHALL");
 
@@ -159,7 +159,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     [Fact]
     public async Task Store_works_with_only_a_source_generated_serializer_context()
     {
-        var options = Options(_server);
+        var options = CreateOptions(_server);
         options.SerializerOptions.TypeInfoResolverChain.Clear();
         options.SerializerOptions.TypeInfoResolverChain.Add(GeneratedContext.Default);
         await using var store = new RedisVersionedStore(options);
@@ -172,6 +172,6 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
         await Should.ThrowAsync<NotSupportedException>(async () => await store.PutAsync("other", DateTime.UnixEpoch));
     }
 
-    private static RedisStoreOptions Options(RedisServer server) =>
+    private static RedisStoreOptions CreateOptions(RedisServer server) =>
         new() { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) };
 }

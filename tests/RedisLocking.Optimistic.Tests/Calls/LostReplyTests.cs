@@ -14,8 +14,8 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
     {
         await base.InitializeAsync();
         _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
-        _store = DisposeAfterTest(new RedisVersionedStore(Options(_network.Endpoint)));
-        _otherStore = DisposeAfterTest(new RedisVersionedStore(Options(Server.ConnectionString)));
+        _store = DisposeAfterTest(new RedisVersionedStore(CreateOptions(_network.Endpoint)));
+        _otherStore = DisposeAfterTest(new RedisVersionedStore(CreateOptions(Server.ConnectionString)));
         await _store.PutAsync("connect", 1);
         await _otherStore.PutAsync("connect", 2);
     }
@@ -24,11 +24,11 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
     public async Task Put_with_a_lost_reply_is_applied_once_and_does_not_conflict_with_itself()
     {
         var before = await _store.PutAsync("a", 1);
-        var cut = _network.CutAfterNextRequestContaining("\"marked\"");
+        var disconnected = _network.CutAfterNextRequestContaining("\"marked\"");
 
         var after = await _store.PutAsync("a", "marked", before.Version).WithTestTimeout();
 
-        await cut.WithTestTimeout();
+        await disconnected.WithTestTimeout();
         after.Version.ShouldBe(before.Version + 1);
         (await _otherStore.GetAsync<string>("a")).ShouldBe(after);
     }
@@ -38,10 +38,10 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
     {
         await _otherStore.History.EnableAsync(new HistoryLimits());
         await _network.RefuseConnectionsAsync();
-        var cut = _network.CutAfterNextRequestContaining("off");
+        var disconnected = _network.CutAfterNextRequestContaining("off");
 
         var disabling = _store.History.DisableAsync().AsTask();
-        await cut.WithTestTimeout();
+        await disconnected.WithTestTimeout();
         await _otherStore.History.EnableAsync(new HistoryLimits());
         var kept = await _otherStore.PutAsync("a", 1);
         await _otherStore.PutAsync("a", 2);
@@ -57,10 +57,10 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
     {
         await _store.PutAsync("a", 0);
         await _network.RefuseConnectionsAsync();
-        var cut = _network.CutAfterNextRequestContaining("\"marked\"");
+        var disconnected = _network.CutAfterNextRequestContaining("\"marked\"");
 
         var putting = _store.PutAsync("a", "marked").AsTask();
-        await cut.WithTestTimeout();
+        await disconnected.WithTestTimeout();
         var mine = (await _otherStore.GetAsync<string>("a"))!;
         mine.Value.ShouldBe("marked");
         await _otherStore.PutAsync("a", "theirs", mine.Version);
@@ -75,7 +75,7 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
     {
         await _store.PutAsync("a", 1);
         var attempts = 0;
-        var cut = _network.CutAfterNextRequestContaining("\"marked\"");
+        var disconnected = _network.CutAfterNextRequestContaining("\"marked\"");
 
         await _store.RunAsync(async tx =>
         {
@@ -84,7 +84,7 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
             tx.Put("b", "marked");
         }).WithTestTimeout();
 
-        await cut.WithTestTimeout();
+        await disconnected.WithTestTimeout();
         attempts.ShouldBe(1);
         (await _otherStore.GetAsync<int>("a"))!.Value.ShouldBe(2);
     }
@@ -95,19 +95,19 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
     {
         await _store.PutAsync("a", "first");
         var read = Op.Get<string>("a");
-        var nothing = Op.Get<string>("nothing");
+        var missing = Op.Get<string>("nothing");
         var deleted = Op.Delete("a");
-        var deepest = Op.Txn([], [read, nothing, deleted]);
+        var deepest = Op.Txn([], [read, missing, deleted]);
         for (var level = 2; level < StoreLimits.MaxDepth; level++)
             deepest = Op.Txn([Compare.Exists("a")], [deepest], []);
         var put = Op.Put("b", "marked");
-        var cut = _network.CutAfterNextRequestContaining("\"marked\"");
+        var disconnected = _network.CutAfterNextRequestContaining("\"marked\"");
 
         var result = await _store.Txn().Then(put, deepest).CommitAsync().WithTestTimeout();
 
-        await cut.WithTestTimeout();
+        await disconnected.WithTestTimeout();
         result.Of(read)!.Value.ShouldBe("first");
-        result.Of(nothing).ShouldBeNull();
+        result.Of(missing).ShouldBeNull();
         result.Of(deleted).ShouldBeTrue();
         result.Of(put).ShouldBe(await _otherStore.GetAsync<string>("b"));
     }
@@ -116,10 +116,10 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
     public async Task Sequence_numbers_are_allocated_once_when_the_reply_is_lost()
     {
         var sequence = _store.Sequence("marked-sequence");
-        var cut = _network.CutAfterNextRequestContaining("marked-sequence");
+        var disconnected = _network.CutAfterNextRequestContaining("marked-sequence");
 
         (await sequence.NextAsync(5).WithTestTimeout()).First.ShouldBe(1);
-        await cut.WithTestTimeout();
+        await disconnected.WithTestTimeout();
         (await _otherStore.Sequence("marked-sequence").PeekAsync()).ShouldBe(6);
     }
 
@@ -147,7 +147,9 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
             ConnectionString = _network.Endpoint,
             OperationDeadline = TimeSpan.FromSeconds(1),
         });
-        await Eventually.BecomesTrueAsync(async () => await Record.ExceptionAsync(async () => await shortDeadlineStore.GetAsync<int>("a")) is null, "it is connected");
+        await Eventually.BecomesTrueAsync(
+            async () => await Record.ExceptionAsync(async () => await shortDeadlineStore.GetAsync<int>("a")) is null,
+            "the store is connected");
         _network.HoldReplies();
         var exception = await Should.ThrowAsync<StoreUnavailableException>(async () => await shortDeadlineStore.PutAsync("a", 1));
         exception.MayHaveHappened.ShouldBeTrue();
@@ -167,12 +169,13 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
     [Fact]
     public async Task Balances_remain_correct_while_connections_are_repeatedly_dropped()
     {
-        const int workers = 6, rounds = 40;
+        const int workers = 6;
+        const int rounds = 40;
         await _otherStore.PutAsync("a", 1000);
         await _otherStore.PutAsync("b", 1000);
         var moved = 0;
         using var done = new CancellationTokenSource();
-        var cutting = CutAsync(() => Volatile.Read(ref moved), done.Token);
+        var dropping = DropConnectionsAsync(() => Volatile.Read(ref moved), done.Token);
 
         await Task.WhenAll(Enumerable.Range(0, workers).Select(_ => Task.Run(async () =>
         {
@@ -183,7 +186,7 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
             }
         }))).WithTestTimeout();
         await done.CancelAsync();
-        await cutting;
+        await dropping;
 
         (await _otherStore.GetAllAsync<int>(["a", "b"])).Select(entry => entry!.Value).ShouldBe([1000 - (workers * rounds), 1000 + (workers * rounds)]);
 
@@ -195,17 +198,21 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
     }
 
     // Drop connections based on progress, about 20 times in total, because the time to reconnect depends on the machine.
-    private async Task CutAsync(Func<int> progress, CancellationToken done)
+    private async Task DropConnectionsAsync(Func<int> progress, CancellationToken done)
     {
-        const int movesPerCut = 12;
-        for (var seen = progress(); !done.IsCancellationRequested; await Task.Delay(1, CancellationToken.None))
+        const int movesPerDrop = 12;
+        var seen = progress();
+        while (!done.IsCancellationRequested)
         {
-            if (progress() - seen < movesPerCut)
-                continue;
-            seen = progress();
-            _network.DropConnections();
+            if (progress() - seen >= movesPerDrop)
+            {
+                seen = progress();
+                _network.DropConnections();
+            }
+
+            await Task.Delay(1, CancellationToken.None);
         }
     }
 
-    private static RedisStoreOptions Options(string endpoint) => new() { ConnectionString = endpoint, OperationDeadline = TimeSpan.FromSeconds(30) };
+    private static RedisStoreOptions CreateOptions(string endpoint) => new() { ConnectionString = endpoint, OperationDeadline = TimeSpan.FromSeconds(30) };
 }

@@ -12,7 +12,7 @@ public sealed class RejectedKeyTests
     public async Task Undeclared_keys_flag_is_added_on_demand_and_each_transaction_is_applied_once()
     {
         await using var redis = await VendorRedis.StartAsync(VendorRule.DeclaredKeysOnly);
-        await using var store = Open(redis.ConnectionString);
+        await using var store = CreateStore(redis.ConnectionString);
 
         // These transactions share script calls. Only those that use a sequence access an undeclared key.
         await Task.WhenAll(Enumerable.Range(0, 60).Select(number => number % 10 == 9
@@ -29,8 +29,8 @@ public sealed class RejectedKeyTests
     public async Task No_call_in_a_batch_reads_an_expired_entry_after_its_removal_was_rejected()
     {
         await using var redis = await VendorRedis.StartAsync(VendorRule.DeclaredKeysOnly);
-        await using var writer = Open(redis.ConnectionString);
-        await using var reader = Open(redis.ConnectionString);
+        await using var writer = CreateStore(redis.ConnectionString);
+        await using var reader = CreateStore(redis.ConnectionString);
         await reader.GetAsync<int>("code");
         await writer.PutAsync("code", 1, Lifetime.Of(TimeSpan.FromMilliseconds(1)));
         await Task.Delay(20);
@@ -42,8 +42,9 @@ public sealed class RejectedKeyTests
     public async Task Unreadable_lease_is_not_treated_as_expired()
     {
         await using var redis = await RestrictedRedis.StartAsync();
-        await using var store = Open(redis.Server.ConnectionString);
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = LongDeadline });
+        await using var store = CreateStore(redis.Server.ConnectionString);
+        await using var locks = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = LongDeadline });
         await using var permit = await locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero);
         await redis.AllowOnlyAsync(["~*", "&*", "+@all", "-zscore"]);
 
@@ -58,17 +59,18 @@ public sealed class RejectedKeyTests
     public async Task Script_error_while_checking_the_leases_of_other_entries_fails_the_call()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var store = Open(server.ConnectionString);
+        await using var store = CreateStore(server.ConnectionString);
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = LongDeadline });
         await using var lease = await locks.Mutex("node").AcquireAsync(TimeSpan.Zero);
         await store.PutAsync("address", 1, Lifetime.Of(lease));
-        await using var proxy = TcpProxy.Start(server.Port, new RequestRewriter("redis.call('MGET', lock)[1]", "error('refused by the shard')"));
-        await using var refused = Open(proxy.Endpoint);
+        await using var proxy = TcpProxy.Start(server.Port, new RequestRewriter("redis.call('MGET', lock)[1]", "error('rejected by the shard')"));
+        await using var proxiedStore = CreateStore(proxy.Endpoint);
         await server.CliAsync("SCRIPT", "FLUSH");
 
-        (await Should.ThrowAsync<StoreUnavailableException>(async () => await refused.GetAsync<int>("other"))).Message.ShouldContain("refused by the shard");
+        (await Should.ThrowAsync<StoreUnavailableException>(async () => await proxiedStore.GetAsync<int>("other")))
+            .Message.ShouldContain("rejected by the shard");
     }
 
-    private static RedisVersionedStore Open(string connectionString) =>
+    private static RedisVersionedStore CreateStore(string connectionString) =>
         new(new RedisStoreOptions { ConnectionString = connectionString, OperationDeadline = LongDeadline });
 }

@@ -49,11 +49,11 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
     {
         _network.HoldReplies();
 
-        var taking = _store.Sequence("invoice").NextAsync().AsTask();
+        var allocating = _store.Sequence("invoice").NextAsync().AsTask();
 
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", "store:sequence:{invoice}")).Number == 1, "the script has run");
         _network.PassReplies();
-        (await taking.WithTestTimeout()).First.ShouldBe(1);
+        (await allocating.WithTestTimeout()).First.ShouldBe(1);
     }
 
     [Fact]
@@ -99,5 +99,6 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
         (await _otherStore.GetAllAsync<int>(["key:early", "key:later"])).ShouldBe([null, stored]);
     }
 
-    private Task WaitUntilStoredAsync(string key) => Eventually.BecomesTrueAsync(async () => await _otherStore.GetAsync<int>(key) is not null, $"'{key}' is stored");
+    private Task WaitUntilStoredAsync(string key) =>
+        Eventually.BecomesTrueAsync(async () => await _otherStore.GetAsync<int>(key) is not null, $"'{key}' is stored");
 }

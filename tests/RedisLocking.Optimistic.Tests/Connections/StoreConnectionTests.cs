@@ -37,7 +37,7 @@ public sealed class StoreConnectionTests
     [InlineData(false)]
     public async Task Password_rotation_does_not_fail_any_call(bool fromFile)
     {
-        await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "of the default user" });
+        await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "default-user-password" });
         using var password = await RotatingPassword.CreateAsync(server);
         var section = new ConfigurationBuilder().AddInMemoryCollection(
             [
@@ -47,7 +47,13 @@ public sealed class StoreConnectionTests
             ]).Build();
         var services = new ServiceCollection().AddRedisOptimisticStore(section);
         if (!fromFile)
-            services.Configure<RedisStoreOptions>(options => options.ConfigureClient = (client, _) => Task.FromResult(client.Password = password.Current));
+        {
+            services.Configure<RedisStoreOptions>(options => options.ConfigureClient = (client, _) =>
+            {
+                client.Password = password.Current;
+                return Task.CompletedTask;
+            });
+        }
         await using var provider = services.BuildServiceProvider();
         var store = provider.GetRequiredService<IVersionedStore>();
         await store.PutAsync("a", 1);

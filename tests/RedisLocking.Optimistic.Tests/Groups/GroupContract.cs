@@ -80,10 +80,10 @@ public abstract class GroupContract<TFixture>(TFixture fixture) : StoreContract(
     {
         await Store.PutAsync(Order.Key("head"), 1);
         var version = await Order.GetVersionAsync();
-        var raised = Op.GroupVersion("order:42");
+        var groupVersion = Op.GroupVersion("order:42");
 
-        var result = await Store.Txn().If(Compare.Group("order:42").Equal(version)).Then(Op.Put(Order.Key("head"), 2), raised).CommitAsync();
-        result.Of(raised).ShouldBe(result.Revision);
+        var result = await Store.Txn().If(Compare.Group("order:42").Equal(version)).Then(Op.Put(Order.Key("head"), 2), groupVersion).CommitAsync();
+        result.Of(groupVersion).ShouldBe(result.Revision);
         (await Store.Txn().If(Compare.Group("order:42").Equal(version)).Then(Op.Put(Order.Key("head"), 3)).CommitAsync()).Succeeded.ShouldBeFalse();
     }
 
@@ -96,7 +96,8 @@ public abstract class GroupContract<TFixture>(TFixture fixture) : StoreContract(
         var seen = await Store.RunAsync(async tx =>
         {
             var version = await tx.GetGroupVersionAsync("order:42");
-            if (attempts++ == 0)
+            attempts++;
+            if (attempts == 1)
                 await OtherStore.PutAsync(Order.Key("line:1"), 3);
             tx.Put(Order.Key("total"), await tx.GetAsync<int>(Order.Key("line:1")));
             return version;

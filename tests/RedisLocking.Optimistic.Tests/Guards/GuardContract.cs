@@ -104,17 +104,17 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
     [Fact]
     public async Task Unsupported_leases_are_rejected_as_guards()
     {
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().If(new StrangeLease().IsHeld()).Then(Op.Put("a", 1)).CommitAsync()))
-            .Message.ShouldContain("StrangeLease");
-        Should.Throw<ArgumentException>(() => new StrangeLease { Parts = [new StrangeLease(), new StrangeLease()] }.IsHeld())
+        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().If(new UnsupportedLease().IsHeld()).Then(Op.Put("a", 1)).CommitAsync()))
+            .Message.ShouldContain("UnsupportedLease");
+        Should.Throw<ArgumentException>(() => new UnsupportedLease { Parts = [new UnsupportedLease(), new UnsupportedLease()] }.IsHeld())
             .Message.ShouldContain("represents 2 locks");
     }
 
-    private sealed class StrangeLease : ILockLease
+    private sealed class UnsupportedLease : ILockLease
     {
-        public LockName Name => "strange";
+        public LockName Name => "unsupported";
 
-        public string LeaseId => "v1/strange/1/abc/1";
+        public string LeaseId => "v1/unsupported/1/abc/1";
 
         public FencingToken FencingToken => new(1);
 

@@ -5,14 +5,18 @@ namespace RedisLocking.Optimistic.Tests.Histories;
 /// <summary>Runs random transactions on a few entries and records what they read and wrote.</summary>
 internal static class RandomWorkload
 {
-    private const int Workers = 8;
-    private const int Keys = 4;
+    private const int WorkerCount = 8;
+    private const int KeyCount = 4;
     private static readonly StmOptions ManyAttempts = new() { MaxAttempts = 10_000, MaxPause = TimeSpan.FromMilliseconds(5) };
 
     public static async Task<IReadOnlyList<CommittedTransaction>> RunAsync(RecordedStore store, StmIsolation isolation, int seed, int rounds)
     {
-        var histories = await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker =>
-            Task.Run(() => WorkAsync(store, ManyAttempts with { Isolation = isolation }, worker, new Random((seed * Workers) + worker), rounds)))).WithTestTimeout();
+        var workers = Enumerable.Range(0, WorkerCount).Select(worker => Task.Run(() =>
+        {
+            var random = new Random((seed * WorkerCount) + worker);
+            return WorkAsync(store, ManyAttempts with { Isolation = isolation }, worker, random, rounds);
+        }));
+        var histories = await Task.WhenAll(workers).WithTestTimeout();
         return [.. histories.SelectMany(history => history)];
     }
 
@@ -22,7 +26,9 @@ internal static class RandomWorkload
         for (var round = 0; round < rounds; round++)
         {
             // Choose the reads and writes up front, so that every attempt performs the same steps.
-            var steps = Enumerable.Range(0, random.Next(2, 6)).Select(_ => (Key: $"k{random.Next(Keys)}", Writes: random.Next(2) == 0)).ToList();
+            var steps = Enumerable.Range(0, random.Next(2, 6))
+                .Select(_ => (Key: $"k{random.Next(KeyCount)}", Writes: random.Next(2) == 0))
+                .ToList();
             history.Add(await RunOneAsync(store, options, $"{worker}/{round}", steps));
         }
 
@@ -42,10 +48,19 @@ internal static class RandomWorkload
                 {
                     // Yield so that transactions overlap even on a single processor.
                     await Task.Yield();
-                    if (writes && writtenKeys.Add(key))
+                    if (writtenKeys.Contains(key))
+                        continue;
+
+                    if (writes)
+                    {
+                        writtenKeys.Add(key);
                         tx.Put(key, name);
-                    else if (!writtenKeys.Contains(key))
-                        reads.Add((key, (await tx.GetEntryAsync<string>(key))?.Version ?? 0));
+                    }
+                    else
+                    {
+                        var entry = await tx.GetEntryAsync<string>(key);
+                        reads.Add((key, entry?.Version ?? 0));
+                    }
                 }
             },
             options);

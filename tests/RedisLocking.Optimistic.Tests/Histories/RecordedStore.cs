@@ -12,17 +12,26 @@ internal class RecordedStore(IVersionedStore store) : IVersionedStore
     public TimeProvider TimeProvider => store.TimeProvider;
 
     /// <summary>Starts recording the writes of the current async flow.</summary>
-    public static Dictionary<string, long> BeginFlow() => Written.Value = new(StringComparer.Ordinal);
+    public static Dictionary<string, long> BeginFlow()
+    {
+        var written = new Dictionary<string, long>(StringComparer.Ordinal);
+        Written.Value = written;
+        return written;
+    }
 
     public async ValueTask<TransactionReply> ExecuteAsync(TransactionRequest request, CancellationToken cancellationToken = default)
     {
         // Yield so that flows interleave even if the store completes synchronously.
         await Task.Yield();
         var changed = Change(request);
-        var reply = Change(request, await store.ExecuteAsync(changed, cancellationToken));
+        var innerReply = await store.ExecuteAsync(changed, cancellationToken);
+        var reply = Change(request, innerReply);
         if (reply.Succeeded && Written.Value is { } written)
         {
-            foreach (var entry in request.Then.Zip(reply.Replies).Where(pair => pair.First.Kind == OperationKind.Put).Select(pair => pair.Second.Entry!))
+            var putEntries = request.Then.Zip(reply.Replies)
+                .Where(pair => pair.First.Kind == OperationKind.Put)
+                .Select(pair => pair.Second.Entry!);
+            foreach (var entry in putEntries)
                 written[entry.Key] = entry.Version;
         }
 

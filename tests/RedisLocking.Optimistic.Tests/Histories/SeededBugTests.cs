@@ -12,17 +12,17 @@ public sealed class SeededBugTests
     [Theory]
     [MemberData(nameof(Seeds))]
     public Task Checker_detects_a_store_that_ignores_all_comparisons(int seed) =>
-        AssertHasCycleAsync(new ComparesNothing(), StmIsolation.SerializableSnapshot, seed);
+        AssertHasCycleAsync(new NoComparisonsStore(), StmIsolation.SerializableSnapshot, seed);
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public Task Checker_detects_a_store_that_compares_only_written_keys(int seed) =>
-        AssertHasCycleAsync(new ComparesWrittenKeysOnly(), StmIsolation.Serializable, seed);
+        AssertHasCycleAsync(new WrittenKeysOnlyStore(), StmIsolation.Serializable, seed);
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public Task Checker_detects_a_store_that_skips_the_first_comparison(int seed) =>
-        AssertHasCycleAsync(new SkipsFirstComparison(), StmIsolation.Serializable, seed);
+        AssertHasCycleAsync(new SkipFirstComparisonStore(), StmIsolation.Serializable, seed);
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -32,10 +32,10 @@ public sealed class SeededBugTests
     [Fact]
     public void Checker_reports_each_cycle_with_its_dependencies()
     {
-        var first = Transaction("one", reads: [("a", 1)], writes: [("a", 2)]);
-        var other = Transaction("other", reads: [("a", 1)], writes: [("a", 3)]);
-        var skewed = Transaction("skewed", reads: [("a", 3), ("b", 0)], writes: [("c", 1)]);
-        var between = Transaction("between", reads: [("c", 0)], writes: [("b", 1)]);
+        var first = CreateTransaction("one", reads: [("a", 1)], writes: [("a", 2)]);
+        var other = CreateTransaction("other", reads: [("a", 1)], writes: [("a", 3)]);
+        var skewed = CreateTransaction("skewed", reads: [("a", 3), ("b", 0)], writes: [("c", 1)]);
+        var between = CreateTransaction("between", reads: [("c", 0)], writes: [("b", 1)]);
 
         new SerializationGraph([first, other]).FindCycle().ShouldNotBeNull();
         new SerializationGraph([skewed, between]).FindCycle()!.ShouldBe(["skewed → between (ReadWrite)", "between → skewed (ReadWrite)"]);
@@ -43,24 +43,28 @@ public sealed class SeededBugTests
         new SerializationGraph([first, skewed]).FindCycle().ShouldBeNull();
     }
 
-    private static async Task AssertHasCycleAsync(RecordedStore store, StmIsolation isolation, int seed) =>
-        new SerializationGraph(await RandomWorkload.RunAsync(store, isolation, seed, Rounds)).FindCycle().ShouldNotBeNull();
+    private static async Task AssertHasCycleAsync(RecordedStore store, StmIsolation isolation, int seed)
+    {
+        var history = await RandomWorkload.RunAsync(store, isolation, seed, Rounds);
 
-    private static CommittedTransaction Transaction(string name, (string, long)[] reads, (string Key, long Version)[] writes) =>
+        new SerializationGraph(history).FindCycle().ShouldNotBeNull();
+    }
+
+    private static CommittedTransaction CreateTransaction(string name, (string, long)[] reads, (string Key, long Version)[] writes) =>
         new(name, reads, writes.ToDictionary(write => write.Key, write => write.Version));
 
-    private sealed class ComparesNothing() : RecordedStore(new InMemoryVersionedStore())
+    private sealed class NoComparisonsStore() : RecordedStore(new InMemoryVersionedStore())
     {
         protected override TransactionRequest Change(TransactionRequest request) => new([], request.Then, request.Else);
     }
 
-    private sealed class ComparesWrittenKeysOnly() : RecordedStore(new InMemoryVersionedStore())
+    private sealed class WrittenKeysOnlyStore() : RecordedStore(new InMemoryVersionedStore())
     {
         protected override TransactionRequest Change(TransactionRequest request) =>
             new([.. request.Comparisons.Where(comparison => request.Then.Any(then => then.Key == comparison.Key))], request.Then, request.Else);
     }
 
-    private sealed class SkipsFirstComparison() : RecordedStore(new InMemoryVersionedStore())
+    private sealed class SkipFirstComparisonStore() : RecordedStore(new InMemoryVersionedStore())
     {
         protected override TransactionRequest Change(TransactionRequest request) => new([.. request.Comparisons.Skip(1)], request.Then, request.Else);
     }

@@ -24,17 +24,19 @@ internal sealed class SerializationGraph
     public SerializationGraph(IReadOnlyList<CommittedTransaction> history)
     {
         _edges = history.ToDictionary(transaction => transaction, _ => new List<(CommittedTransaction, Dependency)>());
-        var writers = history.SelectMany(transaction => transaction.Writes.Select(write => (write.Key, Version: write.Value, Writer: transaction)))
-            .GroupBy(write => write.Key).ToDictionary(writes => writes.Key, writes => writes.OrderBy(write => write.Version).ToList());
+        var writers = history
+            .SelectMany(transaction => transaction.Writes.Select(write => (write.Key, Version: write.Value, Writer: transaction)))
+            .GroupBy(write => write.Key)
+            .ToDictionary(writes => writes.Key, writes => writes.OrderBy(write => write.Version).ToList());
 
         // If two transactions wrote the same version, each one overwrote the other.
         foreach (var (_, writes) in writers)
         {
             foreach (var (earlier, later) in writes.Zip(writes.Skip(1)))
             {
-                Add(earlier.Writer, later.Writer, Dependency.WriteWrite);
+                AddEdge(earlier.Writer, later.Writer, Dependency.WriteWrite);
                 if (earlier.Version == later.Version)
-                    Add(later.Writer, earlier.Writer, Dependency.WriteWrite);
+                    AddEdge(later.Writer, earlier.Writer, Dependency.WriteWrite);
             }
         }
 
@@ -44,9 +46,9 @@ internal sealed class SerializationGraph
             {
                 var writes = writers.GetValueOrDefault(key, []);
                 if (writes.FirstOrDefault(write => write.Version == version).Writer is { } writer)
-                    Add(writer, reader, Dependency.WriteRead);
+                    AddEdge(writer, reader, Dependency.WriteRead);
                 if (writes.FirstOrDefault(write => write.Version > version).Writer is { } next)
-                    Add(reader, next, Dependency.ReadWrite);
+                    AddEdge(reader, next, Dependency.ReadWrite);
             }
         }
     }
@@ -57,34 +59,40 @@ internal sealed class SerializationGraph
     {
         var finished = new HashSet<CommittedTransaction>();
         var path = new List<(CommittedTransaction From, Dependency Kind)>();
-        return _edges.Keys.Select(start => Search(start, include ?? (_ => true), finished, path)).FirstOrDefault(cycle => cycle is not null);
+        return _edges.Keys
+            .Select(start => Search(start, include ?? (_ => true), finished, path))
+            .FirstOrDefault(cycle => cycle is not null);
     }
 
+    private static List<string> DescribeCycle(List<(CommittedTransaction From, Dependency Kind)> steps) =>
+        [.. steps.Select((step, index) => $"{step.From} → {steps[(index + 1) % steps.Count].From} ({step.Kind})")];
+
     private List<string>? Search(
-        CommittedTransaction at,
+        CommittedTransaction current,
         Func<Dependency, bool> include,
         HashSet<CommittedTransaction> finished,
         List<(CommittedTransaction From, Dependency Kind)> path)
     {
-        if (finished.Contains(at))
+        if (finished.Contains(current))
             return null;
-        if (path.FindIndex(step => step.From == at) is var cycleStart and >= 0)
-            return [.. path[cycleStart..].Select((step, index) =>
-                $"{step.From} → {(cycleStart + index + 1 < path.Count ? path[cycleStart + index + 1].From : at)} ({step.Kind})")];
+        var cycleStart = path.FindIndex(step => step.From == current);
+        if (cycleStart >= 0)
+            return DescribeCycle(path[cycleStart..]);
 
-        foreach (var (later, dependency) in _edges[at].Where(edge => include(edge.Kind)))
+        foreach (var (later, dependency) in _edges[current].Where(edge => include(edge.Kind)))
         {
-            path.Add((at, dependency));
-            if (Search(later, include, finished, path) is { } cycle)
+            path.Add((current, dependency));
+            var cycle = Search(later, include, finished, path);
+            if (cycle is not null)
                 return cycle;
             path.RemoveAt(path.Count - 1);
         }
 
-        finished.Add(at);
+        finished.Add(current);
         return null;
     }
 
-    private void Add(CommittedTransaction earlier, CommittedTransaction later, Dependency dependency)
+    private void AddEdge(CommittedTransaction earlier, CommittedTransaction later, Dependency dependency)
     {
         if (earlier != later)
             _edges[earlier].Add((later, dependency));

@@ -79,12 +79,12 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     {
         await _store.History.EnableAsync(new HistoryLimits { MaxAge = TimeSpan.FromHours(1) });
         var first = await _store.PutAsync("a", 0);
-        await WriteAsync();
+        await PutManyVersionsAsync();
         (await _store.GetAsOfAsync<int>("a", first.ModifyRevision)).ShouldBe(first);
 
         // Set the maximum age to one microsecond, so the test doesn't have to wait an hour.
         await _redis.SendAsync("HSET", "store:revision:history", "age", "1");
-        await WriteAsync();
+        await PutManyVersionsAsync();
 
         await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.GetAsOfAsync<int>("a", first.ModifyRevision));
         (await _redis.SendAsync("XLEN", "store:revision:changes")).Number.ShouldBeLessThan(40);
@@ -125,7 +125,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     [Fact]
     public async Task Deleted_history_fails_its_watches_and_can_be_enabled_again()
     {
-        await using var watch = await BeginWatchAsync();
+        await using var watch = await StartWatchAsync();
         await _redis.SendAsync("DEL", "store:revision:history");
 
         (await Should.ThrowAsync<InvalidOperationException>(() => watch.MoveNextAsync().AsTask().WithTestTimeout()))
@@ -140,7 +140,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     [Fact]
     public async Task Watch_fails_on_a_permanent_error_instead_of_retrying()
     {
-        await using var watch = await BeginWatchAsync();
+        await using var watch = await StartWatchAsync();
         await _redis.SendAsync("SET", "store:revision", "text");
 
         (await Should.ThrowAsync<StoreUnavailableException>(() => watch.MoveNextAsync().AsTask().WithTestTimeout()))
@@ -181,7 +181,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     public async Task History_can_be_compacted_and_disabled_on_a_full_server()
     {
         await _store.History.EnableAsync(new HistoryLimits());
-        await WriteAsync();
+        await PutManyVersionsAsync();
         await _redis.SendAsync("CONFIG", "SET", "maxmemory", "1");
         try
         {
@@ -198,7 +198,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         }
     }
 
-    private async Task<IAsyncEnumerator<Change<int>>> BeginWatchAsync()
+    private async Task<IAsyncEnumerator<Change<int>>> StartWatchAsync()
     {
         await _store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await _store.PutAsync("a", 1)).ModifyRevision;
@@ -208,7 +208,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         return watch;
     }
 
-    private async Task WriteAsync()
+    private async Task PutManyVersionsAsync()
     {
         for (var number = 0; number < 40; number++)
             await _store.PutAsync("a", number);

@@ -6,7 +6,7 @@ namespace RedisLocking.Optimistic.Tests.History;
 [Tier.Redis]
 public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
-    private const string Backup =
+    private const string ForEachStoreKey =
         "for _, key in ipairs({ 'store:{a}', 'store:{b}', 'store:revision', 'store:revision:history', "
         + "'store:revision:changes', 'store:revision:of:a', 'store:revision:of:b' }) do ";
 
@@ -178,13 +178,14 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     // Takes a backup, so that subsequent changes can be lost. Simulates a replica whose clock is one hour behind.
     private async Task TakeBackupAsync()
     {
-        await _redis.SendAsync("EVAL", Backup + "redis.call('SET', 'backup:' .. key, redis.call('DUMP', key) or '') end", "0");
+        await _redis.SendAsync("EVAL", ForEachStoreKey + "redis.call('SET', 'backup:' .. key, redis.call('DUMP', key) or '') end", "0");
         await _redis.SkipRevisionsAsync(TimeSpan.FromHours(1));
     }
 
     private async Task RestoreBackupAsync() =>
         await _redis.SendAsync(
             "EVAL",
-            Backup + "local dump = redis.call('GET', 'backup:' .. key) redis.call('DEL', key) if dump ~= '' then redis.call('RESTORE', key, 0, dump) end end",
+            ForEachStoreKey
+                + "local dump = redis.call('GET', 'backup:' .. key) redis.call('DEL', key) if dump ~= '' then redis.call('RESTORE', key, 0, dump) end end",
             "0");
 }

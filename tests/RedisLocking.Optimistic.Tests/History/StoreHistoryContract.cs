@@ -39,7 +39,8 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
         {
             var key = Keys[random.Next(Keys.Length)];
             var other = Keys[random.Next(Keys.Length)];
-            var result = await (round % 2 == 0 ? Store : OtherStore).Txn().Then(Op.Delete(other), Op.Put(key, round)).CommitAsync();
+            var store = round % 2 == 0 ? Store : OtherStore;
+            var result = await store.Txn().Then(Op.Delete(other), Op.Put(key, round)).CommitAsync();
             state[other] = null;
             state[key] = round;
             states.Add((result.Revision, [.. Keys.Select(candidate => state[candidate])]));

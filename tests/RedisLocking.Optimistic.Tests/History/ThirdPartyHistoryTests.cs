@@ -10,7 +10,7 @@ public sealed class ThirdPartyHistoryTests
     [Fact]
     public async Task Ranges_can_be_listed_and_watched_on_a_third_party_history()
     {
-        IVersionedStore store = new OtherStore(new InMemoryVersionedStore());
+        IVersionedStore store = new ThirdPartyStore(new InMemoryVersionedStore());
         await store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await store.PutAsync("a", 0)).ModifyRevision;
         for (var number = 1; number <= 250; number++)
@@ -23,12 +23,12 @@ public sealed class ThirdPartyHistoryTests
         watched.ShouldBe(listed);
     }
 
-    private sealed class OtherStore(IVersionedStore store) : RecordedStore(store), IVersionedStore
+    private sealed class ThirdPartyStore(IVersionedStore store) : RecordedStore(store), IVersionedStore
     {
-        public IStoreHistory History { get; } = new OtherHistory(store.History);
+        public IStoreHistory History { get; } = new ThirdPartyHistory(store.History);
     }
 
-    private sealed class OtherHistory(IStoreHistory history) : IStoreHistory
+    private sealed class ThirdPartyHistory(IStoreHistory history) : IStoreHistory
     {
         public ValueTask EnableAsync(HistoryLimits limits, CancellationToken cancellationToken = default) => history.EnableAsync(limits, cancellationToken);
 

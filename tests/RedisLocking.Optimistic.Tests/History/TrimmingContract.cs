@@ -7,7 +7,7 @@ namespace RedisLocking.Optimistic.Tests.History;
 public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {
-    private static readonly TimeSpan Later = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan TimeUntilTrimmable = TimeSpan.FromMinutes(2);
 
     [Fact]
     public async Task Trimming_a_busy_entry_affects_only_the_ranges_that_contain_it()
@@ -20,7 +20,7 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         for (var number = 0; number < 5; number++)
             await OtherStore.PutAsync("{busy}:a", number);
 
-        await Tested.SkipRevisionsAsync(Later);
+        await Tested.SkipRevisionsAsync(TimeUntilTrimmable);
         await OtherStore.PutAsync("{busy}:a", 5);
 
         foreach (var quiet in (KeyRange[])[KeyRange.Key("{quiet}:a"), KeyRange.Prefix("{q"), KeyRange.Group("quiet")])
@@ -44,7 +44,7 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         var startRevision = (await Store.PutAsync("busy", 0)).ModifyRevision;
         var quiet = await Store.PutAsync("quiet", 1);
         await Store.PutAsync("busy", 1);
-        await Tested.SkipRevisionsAsync(Later);
+        await Tested.SkipRevisionsAsync(TimeUntilTrimmable);
         await Store.PutAsync("busy", 2);
 
         await Store.History.CompactAsync(quiet.ModifyRevision);
@@ -59,7 +59,7 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         var startRevision = (await Store.PutAsync("other", 0)).ModifyRevision;
         await Store.PutAsync("first", 1);
         await PutManyAsync();
-        await Tested.SkipRevisionsAsync(Later);
+        await Tested.SkipRevisionsAsync(TimeUntilTrimmable);
 
         await Store.PutAsync("first", 2);
         await PutManyAsync();
@@ -77,17 +77,17 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         await Store.History.EnableAsync(new HistoryLimits());
         var quiet = await Store.PutAsync("quiet", 1);
         var deleted = await Store.PutAsync("deleted", 1);
-        var expired = await Store.PutAsync("{g}:ended", 1, Lifetime.Of(TimeSpan.FromMilliseconds(1)));
+        var expired = await Store.PutAsync("{g}:expired", 1, Lifetime.Of(TimeSpan.FromMilliseconds(1)));
         var again = await Store.PutAsync("again", 1);
         await Store.Txn().Then(Op.Delete("deleted"), Op.Delete("again")).CommitAsync();
         await Store.PutAsync("again", 2);
         await Store.PutAsync("quiet", 2);
-        await Eventually.BecomesTrueAsync(async () => await Store.GetAsync<int>("{g}:ended") is null, "the entry has expired");
+        await Eventually.BecomesTrueAsync(async () => await Store.GetAsync<int>("{g}:expired") is null, "the entry has expired");
         await Store.History.EnableAsync(new HistoryLimits { MaxAgeOfDeleted = TimeSpan.FromMinutes(1) });
         var recent = await Store.PutAsync("recent", 1);
         (await Store.GetAsOfAsync<int>("deleted", deleted.ModifyRevision)).ShouldBe(deleted);
 
-        await Tested.SkipRevisionsAsync(Later);
+        await Tested.SkipRevisionsAsync(TimeUntilTrimmable);
         await Store.DeleteAsync("recent");
 
         foreach (var removed in (Entry<int>[])[deleted, expired])
@@ -115,7 +115,7 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         await Store.PutAsync("settings", 1);
         await Store.DeleteAsync("session");
 
-        await Tested.SkipRevisionsAsync(Later);
+        await Tested.SkipRevisionsAsync(TimeUntilTrimmable);
         await Store.PutAsync("other", 1);
 
         (await ListValuesAsync(KeyRange.Key("settings"), startRevision)).ShouldBe([1]);
@@ -129,7 +129,7 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         var startRevision = (await Store.PutAsync("settings", 0)).ModifyRevision;
         for (var number = 0; number < 120; number++)
             await Store.ChangeAllAsync([EntryChange.Put("busy", number), EntryChange.Put($"order:{number}", 0)]);
-        await Tested.SkipRevisionsAsync(Later);
+        await Tested.SkipRevisionsAsync(TimeUntilTrimmable);
         for (var number = 0; number < 8; number++)
             await Store.PutAsync("busy", number);
         await Store.PutAsync("settings", 1);

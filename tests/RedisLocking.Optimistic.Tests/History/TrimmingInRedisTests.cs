@@ -6,7 +6,7 @@ namespace RedisLocking.Optimistic.Tests.History;
 [Tier.Redis]
 public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
-    private static readonly TimeSpan Later = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan TimeUntilTrimmable = TimeSpan.FromMinutes(2);
 
     private readonly RedisVersionedStore _store = new(new RedisStoreOptions
     {
@@ -78,7 +78,7 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
             Enumerable.Range(0, entries).Select(async number => await _store.PutAsync($"code:{number}", 0, Lifetime.Of(TimeSpan.FromMilliseconds(1)))));
         await Eventually.BecomesTrueAsync(async () => await _store.CountAsync(KeyRange.Prefix("code:")) == 0, "the entries have expired");
         var last = await _store.ListChangesAsync<int>(KeyRange.All, _startRevision).LastAsync();
-        await _redis.SkipRevisionsAsync(Later);
+        await _redis.SkipRevisionsAsync(TimeUntilTrimmable);
 
         const int writes = (2 * entries / 16) + 1;
         for (var number = 0; number < writes; number++)
@@ -140,7 +140,9 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         await other.History.CompactAsync(0);
         network.HoldReplies();
         var disabling = other.History.DisableAsync().AsTask();
-        await Eventually.BecomesTrueAsync(async () => (await _redis.SendAsync("EXISTS", "store:revision:of:quiet")).Number == 0, "the first step is made");
+        await Eventually.BecomesTrueAsync(
+            async () => (await _redis.SendAsync("EXISTS", "store:revision:of:quiet")).Number == 0,
+            "the first step has completed");
 
         await Should.ThrowAsync<HistoryCompactedException>(ListQuietChangesAsync);
         await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.GetAsOfAsync<int>("quiet", quiet.ModifyRevision - 1));
@@ -152,7 +154,7 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
     private async Task TrimBusyAsync()
     {
         await _store.PutAsync("busy", 1);
-        await _redis.SkipRevisionsAsync(Later);
+        await _redis.SkipRevisionsAsync(TimeUntilTrimmable);
         await _store.PutAsync("busy", 2);
     }
 

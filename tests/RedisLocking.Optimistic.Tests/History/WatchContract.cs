@@ -14,7 +14,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         await Store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await Store.PutAsync("a", 0)).ModifyRevision;
         await Store.PutAsync("a", 1);
-        var watch = TakeAsync(KeyRange.All, startRevision, 300);
+        var watch = CollectChangesAsync(KeyRange.All, startRevision, 300);
         for (var number = 2; number <= 299; number++)
             await OtherStore.PutAsync("a", number);
         await OtherStore.DeleteAsync("a");
@@ -31,7 +31,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         await Store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await Store.PutAsync("a", 0)).ModifyRevision;
         await Store.ChangeAllAsync([EntryChange.Put("a", 1), EntryChange.Put("b", 1)]);
-        var handled = (await TakeAsync(KeyRange.All, startRevision, 1).WithTestTimeout())[0];
+        var handled = (await CollectChangesAsync(KeyRange.All, startRevision, 1).WithTestTimeout())[0];
 
         var next = await Store.WatchAsync<int>(KeyRange.All, handled.Position).FirstAsync().AsTask().WithTestTimeout();
         var listed = await Store.ListChangesAsync<int>(KeyRange.All, handled.Position).SingleAsync();
@@ -47,7 +47,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     {
         await Store.History.EnableAsync(new HistoryLimits());
         await Store.PutAsync("a", -1);
-        var watch = TakeAsync(KeyRange.Key("a"), after: null, 3);
+        var watch = CollectChangesAsync(KeyRange.Key("a"), after: null, 3);
         for (var number = 0; !watch.IsCompleted; number++)
             await OtherStore.PutAsync("a", number);
 
@@ -62,9 +62,9 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     {
         await Store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await Store.PutAsync("other", 0)).ModifyRevision;
-        var key = TakeAsync(KeyRange.Key("a"), startRevision, 2);
-        var prefix = TakeAsync(KeyRange.Prefix("a"), startRevision, 3);
-        var group = TakeAsync(KeyRange.Group("g"), startRevision, 1);
+        var key = CollectChangesAsync(KeyRange.Key("a"), startRevision, 2);
+        var prefix = CollectChangesAsync(KeyRange.Prefix("a"), startRevision, 3);
+        var group = CollectChangesAsync(KeyRange.Group("g"), startRevision, 1);
 
         foreach (var changed in (string[])["a", "ab", "{g}:a", "b", "a"])
             await OtherStore.PutAsync(changed, 1);
@@ -92,7 +92,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     [Fact]
     public async Task Watch_throws_when_it_is_canceled_or_history_is_disabled()
     {
-        await Should.ThrowAsync<InvalidOperationException>(() => TakeAsync(KeyRange.All, after: null, 1));
+        await Should.ThrowAsync<InvalidOperationException>(() => CollectChangesAsync(KeyRange.All, after: null, 1));
         await Store.History.EnableAsync(new HistoryLimits());
         using var cancel = new CancellationTokenSource();
         var watch = Store.WatchAsync<int>(KeyRange.All, cancellationToken: cancel.Token).FirstAsync().AsTask();
@@ -116,11 +116,16 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
             var range = ranges[random.Next(ranges.Length)];
             var after = revisions[random.Next(revisions.Count)];
             var maxCount = random.Next(1, 500);
-            watches.Add(
-                (range, after, maxCount, Store.WatchAsync<int>(range, after).TakeWhile(change => change.Entry!.Value >= 0).Take(maxCount).ToListAsync().AsTask()));
-            revisions.Add(
-                (await OtherStore.Txn().Then([.. keys.Where(_ => random.Next(2) == 0).Append("other").Select(key => Op.Put(key, round))]).CommitAsync())
-                    .Revision);
+            var watch = Store.WatchAsync<int>(range, after)
+                .TakeWhile(change => change.Entry!.Value >= 0)
+                .Take(maxCount)
+                .ToListAsync()
+                .AsTask();
+            watches.Add((range, after, maxCount, watch));
+
+            var changedKeys = keys.Where(_ => random.Next(2) == 0).Append("other");
+            var result = await OtherStore.Txn().Then([.. changedKeys.Select(key => Op.Put(key, round))]).CommitAsync();
+            revisions.Add(result.Revision);
         }
 
         var all = await Store.ListChangesAsync<int>(KeyRange.All, revisions[0]).ToListAsync();
@@ -161,7 +166,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         var startRevision = (await Store.PutAsync("a", 0)).ModifyRevision;
         using var cancel = new CancellationTokenSource();
         var canceled = Store.WatchAsync<int>(KeyRange.All, startRevision, cancel.Token).FirstAsync().AsTask();
-        var other = TakeAsync(KeyRange.All, startRevision, 1);
+        var other = CollectChangesAsync(KeyRange.All, startRevision, 1);
 
         await cancel.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => canceled.WithTestTimeout());
@@ -178,8 +183,8 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         var kept = (await Store.PutAsync("a", 1)).ModifyRevision;
         await Store.History.CompactAsync(kept);
 
-        var rejected = TakeAsync(KeyRange.All, old, 1);
-        var other = TakeAsync(KeyRange.All, kept, 1);
+        var rejected = CollectChangesAsync(KeyRange.All, old, 1);
+        var other = CollectChangesAsync(KeyRange.All, kept, 1);
         await OtherStore.PutAsync("a", 2);
 
         (await Should.ThrowAsync<HistoryCompactedException>(() => rejected.WithTestTimeout())).OldestRevision.ShouldBe(kept);
@@ -212,7 +217,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         await Store.PutAsync("a", "ten");
         await Store.PutAsync("a", 10);
 
-        var unreadable = (await Should.ThrowAsync<JsonException>(() => TakeAsync(KeyRange.All, startRevision, 1).WithTestTimeout()))
+        var unreadable = (await Should.ThrowAsync<JsonException>(() => CollectChangesAsync(KeyRange.All, startRevision, 1).WithTestTimeout()))
             .ShouldBeOfType<UnreadableChangeException>();
 
         unreadable.Key.ShouldBe("a");
@@ -220,6 +225,6 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         (await Store.WatchAsync<int>(KeyRange.All, unreadable.Position).FirstAsync().AsTask().WithTestTimeout()).Entry!.Value.ShouldBe(10);
     }
 
-    private Task<List<Change<int>>> TakeAsync(KeyRange range, long? after, int count) =>
+    private Task<List<Change<int>>> CollectChangesAsync(KeyRange range, long? after, int count) =>
         Store.WatchAsync<int>(range, after).Take(count).ToListAsync().AsTask();
 }

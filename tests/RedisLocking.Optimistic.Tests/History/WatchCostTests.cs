@@ -7,7 +7,7 @@ namespace RedisLocking.Optimistic.Tests.History;
 [Tier.System]
 public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
-    private const int Many = 1000;
+    private const int WatchCount = 1000;
 
     private static readonly string Kilobyte = new('a', 1000);
 
@@ -18,7 +18,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
 
     public async ValueTask InitializeAsync()
     {
-        _writer = Open(fixture.Server.ConnectionString);
+        _writer = CreateStore(fixture.Server.ConnectionString);
         await _writer.History.EnableAsync(new HistoryLimits());
         _startRevision = (await _writer.PutAsync("begin", "")).ModifyRevision;
     }
@@ -31,12 +31,12 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
 
     [Theory]
     [InlineData(1)]
-    [InlineData(Many)]
+    [InlineData(WatchCount)]
     public async Task Thousand_watches_receive_at_most_twice_the_bytes_of_one_watch(int keys)
     {
         const int changes = 200;
         var single = await MeasureBytesAsync([KeyRange.Prefix("key:")]);
-        var many = await MeasureBytesAsync([.. Enumerable.Range(0, Many).Select(number => KeyRange.Key(GetKey(number)))]);
+        var many = await MeasureBytesAsync([.. Enumerable.Range(0, WatchCount).Select(number => KeyRange.Key(GetKey(number)))]);
 
         many.ShouldBeLessThanOrEqualTo(2 * single);
 
@@ -48,16 +48,17 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         async Task<long> MeasureBytesAsync(KeyRange[] ranges)
         {
             var startRevision = (await _writer.PutAsync("begin", "")).ModifyRevision;
-            await using var store = Open(_network.Endpoint);
+            await using var store = CreateStore(_network.Endpoint);
             await store.GetAsync<string>("begin");
             var before = _network.BytesToClient;
-            var watches = ranges.Select(
-                range => store.WatchAsync<string>(range, startRevision).TakeWhile(change => change.Entry!.Value.Length > 0).CountAsync().AsTask()).ToList();
+            var watches = ranges
+                .Select(range => store.WatchAsync<string>(range, startRevision).TakeWhile(change => change.Entry!.Value.Length > 0).CountAsync().AsTask())
+                .ToList();
             for (var number = 0; number < changes; number++)
                 await _writer.ChangeAllAsync([EntryChange.Put(GetKey(number), Kilobyte), EntryChange.Put("other", Kilobyte)]);
             await _writer.ChangeAllAsync([.. Enumerable.Range(0, keys).Select(number => EntryChange.Put(GetKey(number), ""))]);
 
-            (await Task.WhenAll(watches).WithTestTimeout()).Sum().ShouldBe(ranges.Length > keys ? Many * changes : changes);
+            (await Task.WhenAll(watches).WithTestTimeout()).Sum().ShouldBe(ranges.Length > keys ? WatchCount * changes : changes);
             return _network.BytesToClient - before;
         }
     }
@@ -65,17 +66,21 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Thousand_watches_start_with_few_calls_on_a_slow_network(bool continues)
+    public async Task Thousand_watches_start_with_few_calls_on_a_slow_network(bool resumesFromPosition)
     {
-        await _writer.ChangeAllAsync([.. Enumerable.Range(0, Many).Select(number => EntryChange.Put($"{number}", 0))]);
+        await _writer.ChangeAllAsync([.. Enumerable.Range(0, WatchCount).Select(number => EntryChange.Put($"{number}", 0))]);
         var positions = await _writer.ListChangesAsync<int>(KeyRange.All, _startRevision).ToDictionaryAsync(change => change.Key, change => change.Position);
-        _network.DelayToServer = _network.DelayToClient = TimeSpan.FromMilliseconds(5);
-        await using var store = Open(_network.Endpoint);
+        _network.DelayToServer = TimeSpan.FromMilliseconds(5);
+        _network.DelayToClient = TimeSpan.FromMilliseconds(5);
+        await using var store = CreateStore(_network.Endpoint);
         await store.GetAsync<string>("begin");
 
-        var watches = positions.Select(
-            pair => (continues ? store.WatchAsync<int>(KeyRange.Key(pair.Key), pair.Value) : store.WatchAsync<int>(KeyRange.Key(pair.Key)))
-                .FirstAsync().AsTask()).ToList();
+        var watches = positions.Select(pair =>
+        {
+            var range = KeyRange.Key(pair.Key);
+            var watch = resumesFromPosition ? store.WatchAsync<int>(range, pair.Value) : store.WatchAsync<int>(range);
+            return watch.FirstAsync().AsTask();
+        }).ToList();
 
         // Calls of one type are sent in order, so this call completes after all watches have their start position.
         await ((RedisStoreHistory)store.History).RemoveExpiredAsync(new("", _prefix, ""));
@@ -84,13 +89,13 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         (await Task.WhenAll(watches).WithTestTimeout()).ShouldAllBe(change => change.Entry!.Value == 1);
 
         // Only two calls are in flight at a time, so one call per watch would exceed the default deadline.
-        _network.ScriptCalls.ShouldBeLessThan(Many / 5);
+        _network.ScriptCalls.ShouldBeLessThan(WatchCount / 5);
     }
 
     [Fact]
     public async Task Only_a_few_megabytes_are_buffered_for_a_stalled_consumer()
     {
-        await using var store = Open(_network.Endpoint);
+        await using var store = CreateStore(_network.Endpoint);
         await using var stopped = store.WatchAsync<string>(KeyRange.Key("large"), _startRevision).GetAsyncEnumerator();
         await using var running = store.WatchAsync<string>(KeyRange.Key("small"), _startRevision).GetAsyncEnumerator();
         await WriteAsync("");
@@ -111,11 +116,11 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
     public async Task Current_watch_neither_waits_for_nor_adds_to_the_reads_of_a_watch_that_is_catching_up()
     {
         for (var round = 0; round < 20; round++)
-            await _writer.ChangeAllAsync([.. Enumerable.Range(0, Many).Select(number => EntryChange.Put($"{number}", round))]);
+            await _writer.ChangeAllAsync([.. Enumerable.Range(0, WatchCount).Select(number => EntryChange.Put($"{number}", round))]);
         var recent = (await _writer.PutAsync("recent", 0)).ModifyRevision;
         await _writer.PutAsync("a", 1);
         _network.DelayToClient = TimeSpan.FromMilliseconds(20);
-        await using var store = Open(_network.Endpoint);
+        await using var store = CreateStore(_network.Endpoint);
         using var cancel = new CancellationTokenSource();
         var behind = store.WatchAsync<int>(KeyRange.Key("a"), _startRevision, cancel.Token).FirstAsync().AsTask();
 
@@ -128,9 +133,10 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         behind.IsCompleted.ShouldBeFalse();
 
         // The consumer is busy, so its watch falls behind and joins these reads. An unfiltered page would exceed 10,000 bytes.
-        var (bytes, calls) = (_network.BytesToClient, _network.ScriptCalls);
+        var bytes = _network.BytesToClient;
+        var calls = _network.ScriptCalls;
         await _writer.PutAsync("a", 3);
-        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls >= calls + 10, "the other watch has read on");
+        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls >= calls + 10, "the other watch has made more reads");
         (_network.BytesToClient - bytes).ShouldBeLessThan(500 * (_network.ScriptCalls - calls));
         await cancel.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => behind.WithTestTimeout());
@@ -139,10 +145,12 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
     [Fact]
     public async Task Idle_watches_share_one_call_per_second_and_stop_polling_when_the_last_one_is_canceled()
     {
-        await using var store = Open(_network.Endpoint);
+        await using var store = CreateStore(_network.Endpoint);
         using var cancel = new CancellationTokenSource();
         await _writer.PutAsync("a", "");
-        var watches = Enumerable.Range(0, Many).Select(_ => store.WatchAsync<string>(KeyRange.All, _startRevision, cancel.Token).GetAsyncEnumerator()).ToList();
+        var watches = Enumerable.Range(0, WatchCount)
+            .Select(_ => store.WatchAsync<string>(KeyRange.All, _startRevision, cancel.Token).GetAsyncEnumerator())
+            .ToList();
         await Task.WhenAll(watches.Select(watch => watch.NextAsync()));
         var idle = Task.WhenAll(watches.Select(watch => watch.MoveNextAsync().AsTask()));
         var before = _network.ScriptCalls;
@@ -159,6 +167,6 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
             "the reader has stopped");
     }
 
-    private RedisVersionedStore Open(string connection) =>
+    private RedisVersionedStore CreateStore(string connection) =>
         new(new RedisStoreOptions { ConnectionString = connection, KeyPrefix = _prefix, OperationDeadline = TimeSpan.FromSeconds(30) });
 }

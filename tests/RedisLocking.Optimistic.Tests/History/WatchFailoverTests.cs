@@ -10,8 +10,8 @@ public sealed class WatchFailoverTests
     public async Task Watch_continues_on_the_new_primary_and_receives_each_surviving_change_once()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
-        await using var watcher = Open(redis);
-        await using var writer = Open(redis);
+        await using var watcher = CreateStore(redis);
+        await using var writer = CreateStore(redis);
         await writer.History.EnableAsync(new HistoryLimits());
         var startRevision = (await writer.PutAsync("a", 0)).ModifyRevision;
         (await writer.CountAsync(KeyRange.All)).ShouldBe(1);
@@ -37,6 +37,6 @@ public sealed class WatchFailoverTests
         }
     }
 
-    private static RedisVersionedStore Open(RedisWithSentinels redis) =>
+    private static RedisVersionedStore CreateStore(RedisWithSentinels redis) =>
         new(new RedisStoreOptions { ConnectionString = redis.SentinelConnectionString, OperationDeadline = TimeSpan.FromSeconds(50) });
 }

@@ -14,8 +14,8 @@ public sealed class WatchOutageTests : DedicatedRedisTestBase
     {
         await base.InitializeAsync();
         _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
-        _watcher = DisposeAfterTest(Open(_network.Endpoint));
-        _writer = DisposeAfterTest(Open(Server.ConnectionString));
+        _watcher = DisposeAfterTest(CreateStore(_network.Endpoint));
+        _writer = DisposeAfterTest(CreateStore(Server.ConnectionString));
         await _writer.History.EnableAsync(new HistoryLimits());
     }
 
@@ -79,6 +79,6 @@ public sealed class WatchOutageTests : DedicatedRedisTestBase
         await Should.ThrowAsync<ObjectDisposedException>(() => waiting.WithTestTimeout());
     }
 
-    private static RedisVersionedStore Open(string connection) =>
+    private static RedisVersionedStore CreateStore(string connection) =>
         new(new RedisStoreOptions { ConnectionString = connection, OperationDeadline = TimeSpan.FromSeconds(30) });
 }

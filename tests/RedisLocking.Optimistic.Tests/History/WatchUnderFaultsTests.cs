@@ -12,9 +12,9 @@ namespace RedisLocking.Optimistic.Tests.History;
 [Tier.System]
 public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
 {
-    private const int Count = 8;
-    private const int RevisionsRead = 300;
-    private const string End = "end";
+    private const int ClientCount = 8;
+    private const int SampledRevisions = 300;
+    private const string EndKey = "end";
 
     private static readonly TimeSpan TestTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan FailoverInterval = LongRun.Duration < TimeSpan.FromSeconds(12) ? LongRun.Duration : TimeSpan.FromSeconds(12);
@@ -24,17 +24,17 @@ public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
     public async Task Watches_receive_each_surviving_change_once_and_in_order_despite_kills_and_failovers()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
-        await using var store = Open(redis);
+        await using var store = CreateStore(redis);
         await store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await store.PutAsync("begin", 0)).ModifyRevision;
-        var watchers = Enumerable.Range(0, Count).Select(_ => Open(redis)).ToList();
+        var watchers = Enumerable.Range(0, ClientCount).Select(_ => CreateStore(redis)).ToList();
         var watches = watchers.Select(watcher => Task.Run(() => FollowAsync(watcher, startRevision))).ToList();
 
-        var (kills, failovers) = await WriteAsync(redis, store);
+        var (kills, failovers) = await RunWritersWithFaultsAsync(redis, store);
         await redis.SettleAsync();
-        await store.PutAsync(End, 0);
+        await store.PutAsync(EndKey, 0);
 
-        var surviving = await store.ListChangesAsync<int>(KeyRange.All, startRevision).TakeWhile(change => change.Key != End).ToListAsync();
+        var surviving = await store.ListChangesAsync<int>(KeyRange.All, startRevision).TakeWhile(change => change.Key != EndKey).ToListAsync();
         var positions = surviving.Select(change => change.Position).ToHashSet();
         var seen = await Task.WhenAll(watches).WaitAsync(TestTimeout);
         output.WriteLine(
@@ -55,33 +55,36 @@ public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
     private static async Task CompareWithReplayAsync(RedisVersionedStore store, List<Change<int>> surviving)
     {
         var transactions = surviving.GroupBy(change => change.Revision).ToList();
-        var every = Math.Max(1, transactions.Count / RevisionsRead);
+        var sampleInterval = Math.Max(1, transactions.Count / SampledRevisions);
         var state = new Dictionary<string, Entry<int>?>(StringComparer.Ordinal);
         for (var index = 0; index < transactions.Count; index++)
         {
             foreach (var change in transactions[index])
                 state[change.Key] = change.Entry;
-            if (index % every == 0)
+            if (index % sampleInterval == 0)
                 (await store.GetAllAsOfAsync<int>(Keys, transactions[index].Key)).ShouldBe(Keys.Select(key => state.GetValueOrDefault(key)));
         }
     }
 
     // Runs the writers, and returns the number of writer processes and primaries that were killed.
-    private static async Task<(int Kills, int Failovers)> WriteAsync(RedisWithSentinels redis, RedisVersionedStore store)
+    private static async Task<(int Kills, int Failovers)> RunWritersWithFaultsAsync(RedisWithSentinels redis, RedisVersionedStore store)
     {
         var random = new Random(8);
         var seed = 0;
-        var writers = Enumerable.Range(0, Count).Select(_ => Start()).ToList();
+        var writers = Enumerable.Range(0, ClientCount).Select(_ => StartWriter()).ToList();
         var kills = 0;
         var failovers = 0;
         try
         {
-            await Eventually.BecomesTrueAsync(async () => await store.CountAsync(KeyRange.All) > StoreWriter.KeyCount / 2, "the processes write", TestTimeout);
+            await Eventually.BecomesTrueAsync(
+                async () => await store.CountAsync(KeyRange.All) > StoreWriter.KeyCount / 2,
+                "the processes are writing",
+                TestTimeout);
             var clock = Stopwatch.StartNew();
             while (clock.Elapsed < LongRun.Duration)
             {
                 await Task.Delay(random.Next(500, 1000));
-                await RestartAsync(random.Next(Count));
+                await RestartAsync(random.Next(ClientCount));
                 if (clock.Elapsed < FailoverInterval * (failovers + 0.5))
                     continue;
 
@@ -106,13 +109,16 @@ public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
         {
             kills++;
             await KillAsync(writers[index]);
-            writers[index] = Start();
+            writers[index] = StartWriter();
         }
 
-        Process Start() => Process.Start(
-            new ProcessStartInfo(
-                "dotnet",
-                [typeof(StoreWriter).Assembly.Location, "write", redis.SentinelConnectionString, (seed++).ToString(CultureInfo.InvariantCulture)]))!;
+        Process StartWriter()
+        {
+            var seedArgument = seed.ToString(CultureInfo.InvariantCulture);
+            seed++;
+            string[] arguments = [typeof(StoreWriter).Assembly.Location, "write", redis.SentinelConnectionString, seedArgument];
+            return Process.Start(new ProcessStartInfo("dotnet", arguments))!;
+        }
     }
 
     private static async Task KillAsync(Process writer)
@@ -132,7 +138,7 @@ public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
             try
             {
                 var position = changes is [.., var last] ? last.Position : ChangePosition.EndOf(startRevision);
-                await foreach (var change in store.WatchAsync<int>(KeyRange.All, position).TakeWhile(change => change.Key != End))
+                await foreach (var change in store.WatchAsync<int>(KeyRange.All, position).TakeWhile(change => change.Key != EndKey))
                     changes.Add(change);
                 return (changes, lost);
             }
@@ -144,6 +150,6 @@ public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
         }
     }
 
-    private static RedisVersionedStore Open(RedisWithSentinels redis) =>
+    private static RedisVersionedStore CreateStore(RedisWithSentinels redis) =>
         new(new RedisStoreOptions { ConnectionString = redis.SentinelConnectionString, OperationDeadline = TimeSpan.FromSeconds(50) });
 }

@@ -83,7 +83,8 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     [Fact]
     public async Task Entries_bound_to_a_detached_lease_exist_until_it_is_released()
     {
-        var handle = await (await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(TimeSpan.FromMinutes(1));
+        var lease = await Mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await lease.DetachAsync(TimeSpan.FromMinutes(1));
         var detached = Tested.Locks.Attach(handle);
         await Store.PutAsync("a", 1, Lifetime.Of(detached));
         (await OtherStore.GetAsync<int>("a")).ShouldNotBeNull();
@@ -125,7 +126,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     [Fact]
     public async Task Entries_bound_to_a_session_or_its_leases_expire_when_it_is_closed()
     {
-        Assert.SkipWhen(VendorProfile.Selected == VendorProfile.EqualTags, "On a server that needs equal hash tags, no entry can end with a session.");
+        Assert.SkipWhen(VendorProfile.Selected == VendorProfile.EqualTags, "A server that requires equal hash tags cannot bind an entry to a session.");
         var session = await Tested.Locks.OpenSessionAsync(TimeSpan.FromMinutes(1));
         var lease = await session.Mutex(Tested.LockName).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Store.PutAsync("a", 1, Lifetime.Of(session));

@@ -7,17 +7,17 @@ namespace RedisLocking.Optimistic.Tests.Lifetimes;
 public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {
-    private static readonly Lifetime Short = Lifetime.Of(TimeSpan.FromMilliseconds(20));
-    private static readonly Lifetime Long = Lifetime.Of(TimeSpan.FromHours(1));
+    private static readonly Lifetime ShortLifetime = Lifetime.Of(TimeSpan.FromMilliseconds(20));
+    private static readonly Lifetime LongLifetime = Lifetime.Of(TimeSpan.FromHours(1));
 
     [Fact]
     public async Task Expired_entry_is_absent_for_all_operations()
     {
         var group = Store.Group("g");
-        await Store.PutAsync("{g}:a", 0, Long);
+        await Store.PutAsync("{g}:a", 0, LongLifetime);
         (await Store.CountAsync(KeyRange.All)).ShouldBe(1);
         var version = await group.GetVersionAsync();
-        var expired = await OtherStore.PutAsync("{g}:a", 1, Short);
+        var expired = await OtherStore.PutAsync("{g}:a", 1, ShortLifetime);
         await WaitForExpirationAsync("{g}:a");
 
         (await Store.GetAllAsync<int>(["{g}:a", "b"])).ShouldBe([null, null]);
@@ -36,12 +36,12 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
         await Store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await Store.PutAsync("other", 0)).ModifyRevision;
         var watch = OtherStore.WatchAsync<int>(KeyRange.All, startRevision).Take(5).ToListAsync().AsTask();
-        await Store.PutAsync("b", 1, Long);
-        var first = await Store.PutAsync("a", 1, Short);
+        await Store.PutAsync("b", 1, LongLifetime);
+        var first = await Store.PutAsync("a", 1, ShortLifetime);
 
         // Make no other call until the watch has observed the expiration.
         await OtherStore.WatchAsync<int>(KeyRange.Key("a"), first.ModifyRevision).FirstAsync().AsTask().WithTestTimeout();
-        var again = await Store.PutAsync("a", 2, Expected.Absent, Long);
+        var again = await Store.PutAsync("a", 2, Expected.Absent, LongLifetime);
         await Store.DeleteAsync("b");
 
         var changes = await watch.WithTestTimeout();
@@ -58,14 +58,14 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
     public async Task Next_call_detects_an_entry_that_expired_while_the_store_was_idle()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var entry = await Store.PutAsync("a", 1, Short);
+        var entry = await Store.PutAsync("a", 1, ShortLifetime);
         await Task.Delay(60);
 
-        var end = await OtherStore.ListChangesAsync<int>(KeyRange.All, entry.ModifyRevision).SingleAsync();
+        var expiration = await OtherStore.ListChangesAsync<int>(KeyRange.All, entry.ModifyRevision).SingleAsync();
 
-        end.Entry.ShouldBeNull();
-        (end.Revision - entry.ModifyRevision).ShouldBeGreaterThanOrEqualTo(20_000);
-        (await Store.GetAsOfAsync<int>("a", end.Revision - 1)).ShouldBe(entry);
+        expiration.Entry.ShouldBeNull();
+        (expiration.Revision - entry.ModifyRevision).ShouldBeGreaterThanOrEqualTo(20_000);
+        (await Store.GetAsOfAsync<int>("a", expiration.Revision - 1)).ShouldBe(entry);
     }
 
     [Fact]
@@ -73,15 +73,15 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
     public async Task Point_in_time_read_omits_an_entry_from_its_expiration_time_even_if_it_was_removed_later()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var longLived = await Store.PutAsync("b", 1, Long);
-        var entry = await Store.PutAsync("ended", 1, Short);
+        var longLived = await Store.PutAsync("b", 1, LongLifetime);
+        var entry = await Store.PutAsync("expired", 1, ShortLifetime);
         var written = DateTimeOffset.UnixEpoch.AddTicks(entry.ModifyRevision * TimeSpan.TicksPerMicrosecond);
         await Task.Delay(60);
 
-        (await OtherStore.GetAsOfAsync<int>("ended", written.AddMilliseconds(20))).ShouldBeNull();
-        await Store.PutAsync("ended", 2);
-        (await OtherStore.GetAllAsOfAsync<int>(["ended", "b"], written.AddMilliseconds(20))).ShouldBe([null, longLived]);
-        (await OtherStore.GetAsOfAsync<int>("ended", written.AddMilliseconds(19))).ShouldBe(entry);
+        (await OtherStore.GetAsOfAsync<int>("expired", written.AddMilliseconds(20))).ShouldBeNull();
+        await Store.PutAsync("expired", 2);
+        (await OtherStore.GetAllAsOfAsync<int>(["expired", "b"], written.AddMilliseconds(20))).ShouldBe([null, longLived]);
+        (await OtherStore.GetAsOfAsync<int>("expired", written.AddMilliseconds(19))).ShouldBe(entry);
         (await OtherStore.GetAsOfAsync<int>("b", written.AddHours(1))).ShouldBeNull();
     }
 
@@ -89,9 +89,10 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
     public async Task Later_put_replaces_the_lifetime_of_an_entry()
     {
         await Store.ChangeAllAsync([EntryChange.Put("a", 0), EntryChange.Put("b", 0)]);
-        await Store.Txn().Then(Op.Put("a", 1, Short), Op.Put("b", 1, Short), Op.Put("c", 1, Short), Op.Put("d", 1, Short)).CommitAsync();
-        await Store.Txn().Then(Op.Put("a", 2), Op.Put("b", 2, Long)).CommitAsync();
-        await OtherStore.RunAsync(async tx => tx.Put("c", await tx.GetAsync<int>("a"), Long));
+        await Store.Txn().Then(Op.Put("a", 1, ShortLifetime), Op.Put("b", 1, ShortLifetime), Op.Put("c", 1, ShortLifetime), Op.Put("d", 1, ShortLifetime))
+            .CommitAsync();
+        await Store.Txn().Then(Op.Put("a", 2), Op.Put("b", 2, LongLifetime)).CommitAsync();
+        await OtherStore.RunAsync(async tx => tx.Put("c", await tx.GetAsync<int>("a"), LongLifetime));
 
         await WaitForExpirationAsync("d");
 
@@ -106,5 +107,6 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
         await Should.ThrowAsync<ArgumentNullException>(async () => await Store.PutAsync("a", 1, (Lifetime)null!));
     }
 
-    private Task WaitForExpirationAsync(string key) => Eventually.BecomesTrueAsync(async () => await OtherStore.GetAsync<int>(key) is null, $"'{key}' has expired");
+    private Task WaitForExpirationAsync(string key) =>
+        Eventually.BecomesTrueAsync(async () => await OtherStore.GetAsync<int>(key) is null, $"'{key}' has expired");
 }

@@ -8,7 +8,7 @@ namespace RedisLocking.Optimistic.Tests.Lifetimes;
 [Tier.Redis]
 public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
-    private static readonly Lifetime Short = Lifetime.Of(TimeSpan.FromMilliseconds(20));
+    private static readonly Lifetime ShortLifetime = Lifetime.Of(TimeSpan.FromMilliseconds(20));
 
     private readonly RedisVersionedStore _store = new(new RedisStoreOptions
     {
@@ -56,7 +56,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
         await _store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await _store.PutAsync("last", 0)).ModifyRevision;
         string[] keys = [.. Enumerable.Range(0, 350).Select(number => $"{{g}}:{number.ToString(CultureInfo.InvariantCulture)}")];
-        await _store.Txn().Then([.. keys.Select(key => Op.Put(key, 1, Short))]).CommitAsync();
+        await _store.Txn().Then([.. keys.Select(key => Op.Put(key, 1, ShortLifetime))]).CommitAsync();
         await Task.Delay(60);
 
         // Each call removes some of the expired entries, always including the entries that it accesses.
@@ -74,7 +74,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
     public async Task Watch_receives_many_expirations_without_any_other_call()
     {
         await _store.History.EnableAsync(new HistoryLimits());
-        var put = (await _store.Txn().Then([.. Enumerable.Range(0, 350).Select(number => Op.Put($"{number}", 1, Short))]).CommitAsync()).Revision;
+        var put = (await _store.Txn().Then([.. Enumerable.Range(0, 350).Select(number => Op.Put($"{number}", 1, ShortLifetime))]).CommitAsync()).Revision;
 
         var expirations = await _store.WatchAsync<int>(KeyRange.All, put).Take(350).ToListAsync().AsTask().WithTestTimeout();
 
@@ -116,7 +116,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
     public async Task Full_server_still_removes_expired_entries()
     {
         await _store.History.EnableAsync(new HistoryLimits());
-        await _store.PutAsync("{g}:a", 1, Short);
+        await _store.PutAsync("{g}:a", 1, ShortLifetime);
         await _redis.SendAsync("CONFIG", "SET", "maxmemory", "1");
         try
         {
@@ -132,8 +132,8 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
     [Tier.System]
     public async Task Expiration_does_not_delete_a_key_that_another_client_has_overwritten()
     {
-        await _store.PutAsync("a", 1, Short);
-        await _store.PutAsync("b", 1, Short);
+        await _store.PutAsync("a", 1, ShortLifetime);
+        await _store.PutAsync("b", 1, ShortLifetime);
         await _redis.SendAsync("SET", "store:{a}", "text");
         await _redis.SendAsync("DEL", "store:{b}");
         await Task.Delay(60);

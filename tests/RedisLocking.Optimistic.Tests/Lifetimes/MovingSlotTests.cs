@@ -19,7 +19,7 @@ public sealed class MovingSlotTests
             OperationDeadline = TimeSpan.FromSeconds(60),
         });
         var kept = await store.PutAsync("kept", 1, Lifetime.Of(TimeSpan.FromHours(1)));
-        await store.PutAsync("ended", 1, Lifetime.Of(TimeSpan.FromMilliseconds(20)));
+        await store.PutAsync("expired", 1, Lifetime.Of(TimeSpan.FromMilliseconds(20)));
         await Task.Delay(60);
         var slot = await cluster.GetSlotAsync("lifetimes");
         var from = await cluster.GetPrimaryAsync(slot);
@@ -28,12 +28,12 @@ public sealed class MovingSlotTests
         var migration = await cluster.BeginMigrationAsync(slot, to);
 
         (await store.GetAsync<int>("kept")).ShouldBe(kept);
-        var expired = store.GetAsync<int>("ended").AsTask();
+        var expired = store.GetAsync<int>("expired").AsTask();
         await migration.MoveKeysAsync();
         await migration.FinishAsync();
 
         (await expired.WithTestTimeout()).ShouldBeNull();
         (await store.GetAsync<int>("kept")).ShouldBe(kept);
-        (await store.PutAsync("ended", 2, Expected.Absent)).ModifyRevision.ShouldBeGreaterThan(kept.ModifyRevision);
+        (await store.PutAsync("expired", 2, Expected.Absent)).ModifyRevision.ShouldBeGreaterThan(kept.ModifyRevision);
     }
 }

@@ -8,8 +8,8 @@ namespace RedisLocking.Optimistic.Tests.Lifetimes;
 [Tier.System]
 public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
-    private static readonly Lifetime Short = Lifetime.Of(TimeSpan.FromMilliseconds(20));
-    private static readonly Lifetime Long = Lifetime.Of(TimeSpan.FromHours(1));
+    private static readonly Lifetime ShortLifetime = Lifetime.Of(TimeSpan.FromMilliseconds(20));
+    private static readonly Lifetime LongLifetime = Lifetime.Of(TimeSpan.FromHours(1));
 
     private readonly RedisVersionedStore _store = new(new RedisStoreOptions
     {
@@ -41,7 +41,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     [Fact]
     public async Task Full_server_rejects_a_put_while_entries_have_a_lifetime()
     {
-        await _store.PutAsync("a", 1, Long);
+        await _store.PutAsync("a", 1, LongLifetime);
         await _redis.SendAsync("CONFIG", "SET", "maxmemory", "1");
 
         (await Should.ThrowAsync<StoreUnavailableException>(async () => await _store.PutAsync("b", new string('b', 100_000))))
@@ -54,20 +54,20 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     public async Task Other_entries_can_be_read_and_watched_while_the_server_rejects_writes()
     {
         await _store.History.EnableAsync(new HistoryLimits());
-        var kept = await _store.PutAsync("kept", 1, Long);
-        await _store.PutAsync("ended", 1, Short);
+        var kept = await _store.PutAsync("kept", 1, LongLifetime);
+        await _store.PutAsync("expired", 1, ShortLifetime);
         await using var watch = _store.WatchAsync<int>(KeyRange.All, kept.ModifyRevision).GetAsyncEnumerator();
         (await watch.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
         await _redis.SendAsync("CONFIG", "SET", "min-replicas-to-write", "1");
-        var end = watch.MoveNextAsync().AsTask();
+        var expiration = watch.MoveNextAsync().AsTask();
         await Task.Delay(60);
 
         (await _store.GetAsync<int>("kept")).ShouldBe(kept);
         (await _store.ListChangesAsync<int>(KeyRange.Key("kept"), kept.ModifyRevision).ToListAsync()).ShouldBeEmpty();
 
         await _redis.SendAsync("CONFIG", "SET", "min-replicas-to-write", "0");
-        (await end.WithTestTimeout()).ShouldBeTrue();
-        (watch.Current.Key, watch.Current.Entry).ShouldBe(("ended", null));
+        (await expiration.WithTestTimeout()).ShouldBeTrue();
+        (watch.Current.Key, watch.Current.Entry).ShouldBe(("expired", null));
     }
 
     [Fact]
@@ -76,7 +76,11 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
         await _store.History.EnableAsync(new HistoryLimits());
         var last = 0L;
         for (var number = 0; number < 40; number++)
-            last = (await _store.PutAsync($"{number}", 1, Lifetime.Of(await AcquireLeaseAsync(number)))).ModifyRevision;
+        {
+            var lease = await AcquireLeaseAsync(number);
+            var entry = await _store.PutAsync($"{number}", 1, Lifetime.Of(lease));
+            last = entry.ModifyRevision;
+        }
         await _redis.SendAsync("SET", "store:revision:checked", "", "PX", "3600000");
         await _redis.SendAsync("CONFIG", "RESETSTAT");
 
@@ -84,7 +88,8 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
             (await ReadAsWatchAsync(last)).ShouldBeEmpty();
 
         // Each lease check runs one MGET.
-        var calls = (await _redis.SendAsync("INFO", "commandstats")).Text!.Split("cmdstat_mget:calls=")[1].Split(',')[0];
+        var statistics = (await _redis.SendAsync("INFO", "commandstats")).Text!;
+        var calls = statistics.Split("cmdstat_mget:calls=")[1].Split(',')[0];
         int.Parse(calls, CultureInfo.InvariantCulture).ShouldBeLessThan(200);
         await _redis.SendAsync("DEL", "store:revision:checked", "locks:{0}", "locks:{39}");
         (await ReadAsWatchAsync(last)).ShouldBe(["0", "39"], ignoreOrder: true);
@@ -97,7 +102,8 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
         var keys = new List<string>();
         for (var number = 0; number < 35; number++)
         {
-            await _store.PutAsync($"{number}", 1, Lifetime.Of(await AcquireLeaseAsync(number)));
+            var lease = await AcquireLeaseAsync(number);
+            await _store.PutAsync($"{number}", 1, Lifetime.Of(lease));
             keys.Add($"store:{{{number}}}");
         }
 
@@ -105,8 +111,14 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
         await _redis.SendAsync(["DEL", .. Enumerable.Range(0, 35).Select(number => $"locks:{{{number}}}")]);
 
         await Eventually.BecomesTrueAsync(
-            async () => await _store.GetAsync<int>("other") is null
-                && (await _redis.SendAsync(["EXISTS", .. keys])).Number == 0,
+            async () =>
+            {
+                if (await _store.GetAsync<int>("other") is not null)
+                    return false;
+
+                var existing = await _redis.SendAsync(["EXISTS", .. keys]);
+                return existing.Number == 0;
+            },
             "gets of another key have removed all entries");
         (await _redis.SendAsync("EXISTS", "store:revision:ends", "store:revision:leases")).Number.ShouldBe(0);
     }
@@ -114,7 +126,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     [Fact]
     public async Task Expired_members_of_a_corrupted_group_are_removed_without_affecting_other_entries()
     {
-        await _store.PutAsync("{g}:a", 1, Short);
+        await _store.PutAsync("{g}:a", 1, ShortLifetime);
         await _redis.SendAsync("SET", "store:group:{g}", "text");
         await Task.Delay(60);
 
@@ -135,7 +147,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
             OperationDeadline = TimeSpan.FromSeconds(30),
         });
         await redis.AllowOnlyAsync(["~*", "&*", "+@all"]);
-        await store.PutAsync("theirs", 1, Short);
+        await store.PutAsync("theirs", 1, ShortLifetime);
         await redis.AllowOnlyAsync(["~store:revision*", "~store:call:*", "~store:{ours}", "&*", "+@all"]);
         await Task.Delay(60);
 

@@ -60,5 +60,9 @@ public sealed class SessionInSlotsTests : IAsyncLifetime
         await session.Lost.WaitForCancellationAsync();
     }
 
-    private async Task<int> CountAsync() => (await Task.WhenAll(Keys.Select(key => _store.GetAsync<int>(key).AsTask()))).Count(entry => entry is not null);
+    private async Task<int> CountAsync()
+    {
+        var entries = await Task.WhenAll(Keys.Select(key => _store.GetAsync<int>(key).AsTask()));
+        return entries.Count(entry => entry is not null);
+    }
 }

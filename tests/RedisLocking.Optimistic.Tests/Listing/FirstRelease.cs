@@ -5,7 +5,7 @@ namespace RedisLocking.Optimistic.Tests.Listing;
 /// <summary>Writes entries like the first release, which ignores the revision's markers and stores the next revision without them.</summary>
 internal static class FirstRelease
 {
-    private const string Put = """
+    private const string PutScript = """
         local time = redis.call('TIME')
         local last = tonumber(redis.call('GET', KEYS[1]) or 0)
         local revision = string.format('%.0f', math.max(last + 1, time[1] * 1000000 + time[2]))
@@ -14,5 +14,5 @@ internal static class FirstRelease
         """;
 
     public static Task PutAsync(RespConnection connection, string key, string value) =>
-        connection.SendAsync("EVAL", Put, "2", "store:revision", $"store:{{{key}}}", value);
+        connection.SendAsync("EVAL", PutScript, "2", "store:revision", $"store:{{{key}}}", value);
 }

@@ -11,7 +11,7 @@ public sealed class IndexBuildTests
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(["~*", "&*", "+@all", "-info"]);
-        await using var store = Open(redis.Server.ConnectionString);
+        await using var store = CreateStore(redis.Server.ConnectionString);
         await store.PutAsync("order:1", 1);
 
         (await store.CountAsync(KeyRange.All)).ShouldBe(1);
@@ -26,7 +26,7 @@ public sealed class IndexBuildTests
     public async Task Index_of_a_slot_contains_exactly_the_entries_of_that_slot(string profile)
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.All.Single(candidate => candidate.Name == profile));
-        await using var store = Open(redis.ConnectionString);
+        await using var store = CreateStore(redis.ConnectionString);
         await FillAsync(store, "a", 300);
         await FillAsync(store, "b", 20);
 
@@ -40,7 +40,7 @@ public sealed class IndexBuildTests
     public async Task Denied_command_fails_the_listing_without_leaving_an_incomplete_index(string rule)
     {
         await using var redis = await RestrictedRedis.StartAsync();
-        await using var store = Open(redis.Server.ConnectionString);
+        await using var store = CreateStore(redis.Server.ConnectionString);
         await store.PutAsync("order:1", 1);
         await redis.AllowOnlyAsync(["~*", "&*", "+@all", rule]);
 
@@ -60,7 +60,7 @@ public sealed class IndexBuildTests
             "if step == 3 and redis.call('SETNX', 'promoted', 1) == 1 then redis.call('ZREMRANGEBYLEX', index, '[g', '+') redis.call('SET', progress, 1) end ";
         await using var server = await RedisServer.StartAsync();
         await using var proxy = TcpProxy.Start(server.Port, new RequestRewriter(Reads, Promotion + Reads));
-        await using var store = Open(proxy.Endpoint);
+        await using var store = CreateStore(proxy.Endpoint);
         await FillAsync(store, "a", 600);
 
         (await store.CountAsync(KeyRange.All)).ShouldBe(600);
@@ -68,7 +68,7 @@ public sealed class IndexBuildTests
         (await server.CliAsync("EXISTS", "promoted")).Number.ShouldBe(1);
     }
 
-    private static RedisVersionedStore Open(string connectionString) =>
+    private static RedisVersionedStore CreateStore(string connectionString) =>
         new(new RedisStoreOptions { ConnectionString = connectionString, OperationDeadline = TimeSpan.FromSeconds(60) });
 
     private static async Task FillAsync(RedisVersionedStore store, string group, int count) =>

@@ -56,12 +56,12 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     public async Task Entries_that_the_first_release_writes_before_and_after_a_listing_are_listed()
     {
         await FirstRelease.PutAsync(_redis, "a", "1");
-        (await KeysAsync()).ShouldBe(["a"]);
+        (await ListKeysAsync()).ShouldBe(["a"]);
 
         await _store.PutAsync("b", 2);
         await FirstRelease.PutAsync(_redis, "c", "3");
         await _store.PutAsync("d", 4);
-        (await KeysAsync()).ShouldBe(["a", "b", "c", "d"]);
+        (await ListKeysAsync()).ShouldBe(["a", "b", "c", "d"]);
     }
 
     [Theory]
@@ -74,17 +74,22 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
         var steps = 0;
         await using var network = TcpProxy.StartObserved(fixture.Server.Port, async request =>
         {
-            if (!request.Contains("store:build:", StringComparison.Ordinal) || ++steps != beforeStep)
+            if (!request.Contains("store:build:", StringComparison.Ordinal))
+                return;
+
+            steps++;
+            if (steps != beforeStep)
                 return;
 
             // Write enough keys that some fall in the part that was already scanned.
             for (var number = 0; number < 50; number++)
-                await FirstRelease.PutAsync(_redis, $"while{number}", "1");
+                await FirstRelease.PutAsync(_redis, $"concurrent{number}", "1");
         });
-        await using var builder = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = network.Endpoint, OperationDeadline = TestTimeouts.ServerCall });
+        await using var builder = new RedisVersionedStore(
+            new RedisStoreOptions { ConnectionString = network.Endpoint, OperationDeadline = TestTimeouts.ServerCall });
 
         (await builder.CountAsync(KeyRange.All)).ShouldBe(1050);
-        (await _store.CountAsync(KeyRange.Prefix("while"))).ShouldBe(50);
+        (await _store.CountAsync(KeyRange.Prefix("concurrent"))).ShouldBe(50);
     }
 
     [Fact]
@@ -95,7 +100,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
         await _redis.SendAsync("ZADD", Index, "0", $"build{entry.Version}");
         await _store.PutAsync("b", 1);
 
-        (await KeysAsync()).ShouldBe(["a", "b"]);
+        (await ListKeysAsync()).ShouldBe(["a", "b"]);
         (await _redis.SendAsync("ZRANGE", Index, "0", "-1")).Texts.ShouldBe(["complete", "ka", "kb"]);
     }
 
@@ -105,11 +110,11 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     public async Task Deleted_index_is_rebuilt(params string[] command)
     {
         await _store.PutAsync("a", 1);
-        await KeysAsync();
+        await ListKeysAsync();
         await _redis.SendAsync(command);
         await _store.PutAsync("b", 1);
 
-        (await KeysAsync()).ShouldBe(["a", "b"]);
+        (await ListKeysAsync()).ShouldBe(["a", "b"]);
     }
 
     [Fact]
@@ -117,7 +122,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     {
         await _store.PutAsync("a", 1);
         await _store.PutAsync("{g}b", 1);
-        await KeysAsync();
+        await ListKeysAsync();
         await _redis.SendAsync("DEL", "store:{g}:{g}b");
 
         var page = await _store.ListAsync<int>(KeyRange.All);
@@ -138,5 +143,9 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
         (await _store.ListAsync<string>(KeyRange.All, page.Next)).Entries.Single().Key.ShouldBe("c");
     }
 
-    private async Task<List<string>> KeysAsync() => [.. (await _store.ListAsync<int>(KeyRange.All)).Entries.Select(entry => entry.Key)];
+    private async Task<List<string>> ListKeysAsync()
+    {
+        var page = await _store.ListAsync<int>(KeyRange.All);
+        return [.. page.Entries.Select(entry => entry.Key)];
+    }
 }

@@ -28,7 +28,7 @@ public abstract class ListingContract<TFixture>(TFixture fixture) : StoreContrac
     [Fact]
     public async Task Paging_returns_each_entry_once()
     {
-        await Store.ChangeAllAsync([.. Enumerable.Range(0, 250).Select(number => EntryChange.Put(Key(number), number))]);
+        await Store.ChangeAllAsync([.. Enumerable.Range(0, 250).Select(number => EntryChange.Put(GetKey(number), number))]);
 
         var page = await Store.ListAsync<int>(KeyRange.Prefix("n"), limit: 100);
         var next = await Store.ListAsync<int>(KeyRange.Prefix("n"), page.Next, limit: 150);
@@ -102,5 +102,5 @@ public abstract class ListingContract<TFixture>(TFixture fixture) : StoreContrac
         Should.Throw<ArgumentException>(() => KeyRange.Group("a}"));
     }
 
-    private static string Key(int number) => "n" + number.ToString("000", CultureInfo.InvariantCulture);
+    private static string GetKey(int number) => "n" + number.ToString("000", CultureInfo.InvariantCulture);
 }

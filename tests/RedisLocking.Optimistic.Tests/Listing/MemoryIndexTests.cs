@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace RedisLocking.Optimistic.Tests.Listing;
 
-/// <summary>Listing and counting in the in-memory store.</summary>
+/// <summary>Tests listing and counting in the in-memory store.</summary>
 [Tier.Unit]
 public sealed class MemoryIndexTests
 {

@@ -87,12 +87,14 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
         var otherBlocks = OtherStore.Sequence("invoice").InBlocksOf(7);
         ISequence[] sequences = [Store.Sequence("invoice"), blocks, otherBlocks, blocks, otherBlocks];
 
-        var taken = (await Task.WhenAll(sequences.Select(sequence => Task.Run(() => TakeAsync(sequence)))).WithTestTimeout()).SelectMany(batch => batch).ToList();
+        var batches = await Task.WhenAll(sequences.Select(sequence => Task.Run(() => AllocateAsync(sequence)))).WithTestTimeout();
+        var allocated = batches.SelectMany(batch => batch).ToList();
 
-        taken.Count.ShouldBe(taken.Distinct().Count());
-        taken.Max().ShouldBeLessThan(taken.Count + 57 + 1);
+        allocated.Count.ShouldBe(allocated.Distinct().Count());
+        // Only the unused numbers of the last two blocks can be missing.
+        allocated.Max().ShouldBeLessThan(allocated.Count + 50 + 7 + 1);
 
-        static async Task<List<long>> TakeAsync(ISequence sequence)
+        static async Task<List<long>> AllocateAsync(ISequence sequence)
         {
             var numbers = new List<long>();
             for (var round = 0; round < 200; round++)
@@ -109,10 +111,10 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
         (await OtherStore.Sequence("seat", SequenceOptions.Range(1, 25)).PeekAsync()).ShouldBe(11);
         (await blocks.PeekAsync()).ShouldBe(2);
 
-        var taken = new List<long>();
+        var allocated = new List<long>();
         for (var number = 2; number <= 25; number++)
-            taken.Add((await blocks.NextAsync()).First);
-        taken.ShouldBe(Enumerable.Range(2, 24).Select(number => (long)number));
+            allocated.Add((await blocks.NextAsync()).First);
+        allocated.ShouldBe(Enumerable.Range(2, 24).Select(number => (long)number));
         await Should.ThrowAsync<SequenceExhaustedException>(async () => await blocks.NextAsync());
     }
 
@@ -223,18 +225,18 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     [Fact]
     public async Task Sequence_uses_its_stored_range_and_rejects_a_caller_that_specifies_another()
     {
-        var mine = SequenceOptions.Range(1, 3);
+        var storedRange = SequenceOptions.Range(1, 3);
         var other = OtherStore.Sequence("slot");
-        await Store.Sequence("slot").SetRangeAsync(mine);
+        await Store.Sequence("slot").SetRangeAsync(storedRange);
 
         (await other.NextAsync(3)).Numbers().ShouldBe([1, 2, 3]);
         (await Should.ThrowAsync<SequenceExhaustedException>(async () => await other.NextAsync())).Message.ShouldContain("(1 to 3)");
-        (await Store.Sequence("slot", mine).PeekAsync()).ShouldBe(4);
-        var wrong = Store.Sequence("slot", SequenceOptions.Range(1, 5));
-        (await Should.ThrowAsync<SequenceRangeException>(async () => await wrong.NextAsync())).Message.ShouldContain("has the range 1 to 3 in the store");
+        (await Store.Sequence("slot", storedRange).PeekAsync()).ShouldBe(4);
+        var mismatched = Store.Sequence("slot", SequenceOptions.Range(1, 5));
+        (await Should.ThrowAsync<SequenceRangeException>(async () => await mismatched.NextAsync())).Message.ShouldContain("has the range 1 to 3 in the store");
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await other.SetAsync(4))).Message.ShouldContain("1 to 3");
 
-        await wrong.SetRangeAsync(SequenceOptions.Range(1, 3, cycle: true));
+        await mismatched.SetRangeAsync(SequenceOptions.Range(1, 3, cycle: true));
         (await other.NextAsync()).First.ShouldBe(1);
         (await other.NextAsync(3)).Numbers().ShouldBe([2, 3, 1]);
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await other.NextAsync(4))).Message.ShouldContain("return some of them twice");

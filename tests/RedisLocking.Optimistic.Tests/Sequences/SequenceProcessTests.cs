@@ -8,31 +8,34 @@ namespace RedisLocking.Optimistic.Tests.Sequences;
 [Tier.System]
 public sealed class SequenceProcessTests
 {
-    private const int Processes = 8;
+    private const int ProcessCount = 8;
 
+    private const int BlockSize = 100;
     private static readonly TimeSpan ProcessTimeout = TimeSpan.FromMinutes(10);
 
     [Fact]
     public async Task Eight_processes_receive_unique_sequence_numbers()
     {
         await using var server = await RedisServer.StartAsync();
-        var each = LongRun.Numbers / Processes;
+        var countPerProcess = LongRun.Numbers / ProcessCount;
 
-        var taken = await Task.WhenAll(Enumerable.Range(0, Processes).Select(process => TakeAsync(server, each, block: process % 2 == 0 ? 0 : 100)));
+        var allocations = Enumerable.Range(0, ProcessCount)
+            .Select(process => RunWorkerAsync(server, countPerProcess, blockSize: process % 2 == 0 ? 0 : BlockSize));
+        var allocated = await Task.WhenAll(allocations);
 
-        var numbers = taken.SelectMany(processNumbers => processNumbers).Order().ToList();
-        numbers.Count.ShouldBe(each * Processes);
+        var numbers = allocated.SelectMany(processNumbers => processNumbers).Order().ToList();
+        numbers.Count.ShouldBe(countPerProcess * ProcessCount);
         numbers.Zip(numbers.Skip(1)).Count(pair => pair.First == pair.Second).ShouldBe(0);
         numbers[0].ShouldBe(1);
-        numbers[^1].ShouldBeLessThanOrEqualTo(numbers.Count + (Processes / 2 * 100), "no more than a block is lost with a process");
+        numbers[^1].ShouldBeLessThanOrEqualTo(numbers.Count + (ProcessCount / 2 * BlockSize), "each process leaves at most one block unused");
     }
 
-    private static async Task<List<long>> TakeAsync(RedisServer server, int count, int block)
+    private static async Task<List<long>> RunWorkerAsync(RedisServer server, int count, int blockSize)
     {
         string[] command =
         [
             typeof(SequenceWorker).Assembly.Location, "numbers", server.ConnectionString, count.ToString(CultureInfo.InvariantCulture),
-            block.ToString(CultureInfo.InvariantCulture),
+            blockSize.ToString(CultureInfo.InvariantCulture),
         ];
         using var process = Process.Start(new ProcessStartInfo("dotnet", command) { RedirectStandardOutput = true })!;
         try

@@ -10,7 +10,7 @@ public abstract class AddValueContract<TFixture>(TFixture fixture) : StoreContra
     private const string Key = "value";
 
     [Fact]
-    public Task Concurrent_additions_with_conditional_transactions_lose_no_update() => AddTogetherAsync(async (store, amount) =>
+    public Task Concurrent_additions_with_conditional_transactions_lose_no_update() => VerifyConcurrentAdditionsAsync(async (store, amount) =>
     {
         TransactionResult result;
         do
@@ -23,10 +23,10 @@ public abstract class AddValueContract<TFixture>(TFixture fixture) : StoreContra
 
     [Fact]
     public Task Concurrent_additions_with_RunAsync_lose_no_update() =>
-        AddTogetherAsync((store, amount) => store.RunAsync(async tx => tx.Put(Key, await tx.GetAsync<int>(Key) + amount)));
+        VerifyConcurrentAdditionsAsync((store, amount) => store.RunAsync(async tx => tx.Put(Key, await tx.GetAsync<int>(Key) + amount)));
 
     [Fact]
-    public Task Concurrent_additions_with_versioned_puts_lose_no_update() => AddTogetherAsync(async (store, amount) =>
+    public Task Concurrent_additions_with_versioned_puts_lose_no_update() => VerifyConcurrentAdditionsAsync(async (store, amount) =>
     {
         while (true)
         {
@@ -55,7 +55,7 @@ public abstract class AddValueContract<TFixture>(TFixture fixture) : StoreContra
         (await Store.GetAsync<int>(Key))!.Value.ShouldBe(7);
     }
 
-    private async Task AddTogetherAsync(Func<IVersionedStore, int, Task> addAsync)
+    private async Task VerifyConcurrentAdditionsAsync(Func<IVersionedStore, int, Task> addAsync)
     {
         for (var round = 0; round < LongRun.Rounds; round++)
         {

@@ -5,7 +5,8 @@ namespace RedisLocking.Optimistic.Tests.Stm;
 /// <summary>Wraps a store to count requests and failed transactions, and to delay replies.</summary>
 internal sealed class CountedStore(IVersionedStore store) : IVersionedStore
 {
-    private int _requests, _conflicts;
+    private int _requests;
+    private int _conflicts;
 
     public int Requests => _requests;
 

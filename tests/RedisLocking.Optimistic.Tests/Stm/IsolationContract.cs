@@ -12,17 +12,17 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     [InlineData(StmIsolation.Serializable, false)]
     [InlineData(StmIsolation.RepeatableReads, false)]
     [InlineData(StmIsolation.ReadCommitted, true)]
-    public async Task Lost_update_occurs_only_under_ReadCommitted(StmIsolation level, bool allowed)
+    public async Task Lost_update_occurs_only_under_ReadCommitted(StmIsolation level, bool isAnomalyAllowed)
     {
         await Store.PutAsync("a", 1);
-        await RunAsync(level, () => OtherStore.PutAsync("a", 10).AsTask(), async (tx, interfere) =>
+        await RunWithInterferenceAsync(level, () => OtherStore.PutAsync("a", 10).AsTask(), async (tx, interfere) =>
         {
             var a = await tx.GetAsync<int>("a");
             await interfere();
             tx.Put("a", a + 1);
         });
 
-        (await Store.GetAsync<int>("a"))!.Value.ShouldBe(allowed ? 2 : 11);
+        (await Store.GetAsync<int>("a"))!.Value.ShouldBe(isAnomalyAllowed ? 2 : 11);
     }
 
     [Theory]
@@ -30,18 +30,18 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     [InlineData(StmIsolation.Serializable, false)]
     [InlineData(StmIsolation.RepeatableReads, true)]
     [InlineData(StmIsolation.ReadCommitted, true)]
-    public async Task Transaction_body_sees_mixed_revisions_only_below_Serializable(StmIsolation level, bool allowed)
+    public async Task Transaction_body_sees_mixed_revisions_only_below_Serializable(StmIsolation level, bool isAnomalyAllowed)
     {
         await SetBothAsync(1);
         var seen = new List<(int A, int B)>();
-        await RunAsync(level, () => SetBothAsync(2), async (tx, interfere) =>
+        await RunWithInterferenceAsync(level, () => SetBothAsync(2), async (tx, interfere) =>
         {
             var a = await tx.GetAsync<int>("a");
             await interfere();
             seen.Add((a, await tx.GetAsync<int>("b")));
         });
 
-        seen.Any(both => both.A != both.B).ShouldBe(allowed);
+        seen.Any(both => both.A != both.B).ShouldBe(isAnomalyAllowed);
     }
 
     [Theory]
@@ -49,18 +49,18 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     [InlineData(StmIsolation.Serializable, false)]
     [InlineData(StmIsolation.RepeatableReads, false)]
     [InlineData(StmIsolation.ReadCommitted, true)]
-    public async Task Read_only_transaction_returns_mixed_revisions_only_under_ReadCommitted(StmIsolation level, bool allowed)
+    public async Task Read_only_transaction_returns_mixed_revisions_only_under_ReadCommitted(StmIsolation level, bool isAnomalyAllowed)
     {
         await SetBothAsync(1);
         var both = (A: 0, B: 0);
-        await RunAsync(level, () => SetBothAsync(2), async (tx, interfere) =>
+        await RunWithInterferenceAsync(level, () => SetBothAsync(2), async (tx, interfere) =>
         {
             both.A = await tx.GetAsync<int>("a");
             await interfere();
             both.B = await tx.GetAsync<int>("b");
         });
 
-        (both.A != both.B).ShouldBe(allowed);
+        (both.A != both.B).ShouldBe(isAnomalyAllowed);
     }
 
     [Theory]
@@ -68,18 +68,18 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     [InlineData(StmIsolation.Serializable, false)]
     [InlineData(StmIsolation.RepeatableReads, false)]
     [InlineData(StmIsolation.ReadCommitted, true)]
-    public async Task Nonrepeatable_read_occurs_only_under_ReadCommitted(StmIsolation level, bool allowed)
+    public async Task Nonrepeatable_read_occurs_only_under_ReadCommitted(StmIsolation level, bool isAnomalyAllowed)
     {
         await Store.PutAsync("a", 1);
         var differed = false;
-        await RunAsync(level, () => OtherStore.PutAsync("a", 2).AsTask(), async (tx, interfere) =>
+        await RunWithInterferenceAsync(level, () => OtherStore.PutAsync("a", 2).AsTask(), async (tx, interfere) =>
         {
             var first = await tx.GetAsync<int>("a");
             await interfere();
             differed |= await tx.GetAsync<int>("a") != first;
         });
 
-        differed.ShouldBe(allowed);
+        differed.ShouldBe(isAnomalyAllowed);
     }
 
     // Two doctors are on call, and each can leave only if the other stays.
@@ -88,16 +88,16 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     [InlineData(StmIsolation.Serializable, false)]
     [InlineData(StmIsolation.RepeatableReads, false)]
     [InlineData(StmIsolation.ReadCommitted, true)]
-    public async Task Write_skew_occurs_only_under_ReadCommitted(StmIsolation level, bool allowed)
+    public async Task Write_skew_occurs_only_under_ReadCommitted(StmIsolation level, bool isAnomalyAllowed)
     {
         await SetBothAsync(1);
-        await RunAsync(
+        await RunWithInterferenceAsync(
             level,
             () => OtherStore.RunAsync(tx => LeaveAsync(tx, "b", () => Task.CompletedTask), level),
             (tx, interfere) => LeaveAsync(tx, "a", interfere));
 
         var onCall = (await Store.GetAllAsync<int>(["a", "b"])).Sum(entry => entry!.Value);
-        onCall.ShouldBe(allowed ? 0 : 1);
+        onCall.ShouldBe(isAnomalyAllowed ? 0 : 1);
 
         static async Task LeaveAsync(StmTransaction tx, string doctor, Func<Task> interfere)
         {
@@ -114,11 +114,11 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     [InlineData(StmIsolation.Serializable, true)]
     [InlineData(StmIsolation.RepeatableReads, true)]
     [InlineData(StmIsolation.ReadCommitted, true)]
-    public async Task Blind_write_conflicts_only_under_SerializableSnapshot(StmIsolation level, bool allowed)
+    public async Task Blind_write_conflicts_only_under_SerializableSnapshot(StmIsolation level, bool isAnomalyAllowed)
     {
         await SetBothAsync(1);
         var attempts = 0;
-        await RunAsync(level, () => OtherStore.PutAsync("b", 5).AsTask(), async (tx, interfere) =>
+        await RunWithInterferenceAsync(level, () => OtherStore.PutAsync("b", 5).AsTask(), async (tx, interfere) =>
         {
             attempts++;
             var a = await tx.GetAsync<int>("a");
@@ -126,7 +126,7 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
             tx.Put("b", a);
         });
 
-        attempts.ShouldBe(allowed ? 1 : 2);
+        attempts.ShouldBe(isAnomalyAllowed ? 1 : 2);
     }
 
     [Theory]
@@ -147,16 +147,16 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
     }
 
     // Interferes only during the first attempt, so that each test shows the effect of a single change.
-    private async Task RunAsync(StmIsolation level, Func<Task> interfere, Func<StmTransaction, Func<Task>, Task> body)
+    private async Task RunWithInterferenceAsync(StmIsolation level, Func<Task> interfere, Func<StmTransaction, Func<Task>, Task> body)
     {
-        var done = false;
-        await Store.RunAsync(tx => body(tx, OnceAsync), level);
+        var hasInterfered = false;
+        await Store.RunAsync(tx => body(tx, InterfereOnceAsync), level);
 
-        async Task OnceAsync()
+        async Task InterfereOnceAsync()
         {
-            if (done)
+            if (hasInterfered)
                 return;
-            done = true;
+            hasInterfered = true;
             await interfere();
         }
     }

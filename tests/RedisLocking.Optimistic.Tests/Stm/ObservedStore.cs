@@ -5,14 +5,14 @@ namespace RedisLocking.Optimistic.Tests.Stm;
 /// <summary>Counts the traffic to a store, and lets a test simulate other clients between two requests.</summary>
 internal sealed class ObservedStore(IVersionedStore store) : IVersionedStore
 {
-    /// <summary>The store that receives the requests. Replace it to simulate a failover.</summary>
+    /// <summary>Gets or sets the store that receives the requests. Replace it to simulate a failover.</summary>
     public IVersionedStore Inner { get; set; } = store;
 
     public Func<Task> AfterRequest { get; set; } = () => Task.CompletedTask;
 
     public int Requests { get; private set; }
 
-    /// <summary>The number of comparisons and operations that were sent, including those that weren't executed.</summary>
+    /// <summary>Gets the number of comparisons and operations that were sent, including those that weren't executed.</summary>
     public int ItemsSent { get; private set; }
 
     public JsonSerializerOptions SerializerOptions => Inner.SerializerOptions;

@@ -23,20 +23,20 @@ public sealed class StmCacheTests
     [Fact]
     public async Task Cached_entry_saves_the_read_request()
     {
-        await AddAsync("a");
+        await IncrementAsync("a");
         _store.Requests.ShouldBe(2);
 
-        await AddAsync("a");
+        await IncrementAsync("a");
         _store.Requests.ShouldBe(3);
     }
 
     [Fact]
     public async Task Stale_cached_entry_requires_two_commit_requests()
     {
-        await AddAsync("a");
+        await IncrementAsync("a");
         await _entries.PutAsync("a", 10);
 
-        await AddAsync("a");
+        await IncrementAsync("a");
 
         _store.Requests.ShouldBe(4);
         _store.Conflicts.ShouldBe(1);
@@ -45,20 +45,20 @@ public sealed class StmCacheTests
     [Fact]
     public async Task Entries_written_together_are_cached_together()
     {
-        await AddAsync("a", "b");
+        await IncrementAsync("a", "b");
         _store.Requests.ShouldBe(3);
 
-        await AddAsync("b", "a");
+        await IncrementAsync("b", "a");
         _store.Requests.ShouldBe(4);
     }
 
     [Fact]
     public async Task Cached_entry_expires_after_one_second()
     {
-        await AddAsync("a");
+        await IncrementAsync("a");
         _time.Advance(TimeSpan.FromSeconds(1));
 
-        await AddAsync("a");
+        await IncrementAsync("a");
 
         _store.Requests.ShouldBe(4);
     }
@@ -67,7 +67,7 @@ public sealed class StmCacheTests
     public async Task Large_value_is_not_cached()
     {
         await _entries.PutAsync("a", new string('a', 3000));
-        for (var time = 0; time < 2; time++)
+        for (var round = 0; round < 2; round++)
             await _store.RunAsync(async tx => tx.Put("a", await tx.GetAsync<string>("a")));
 
         _store.Requests.ShouldBe(4);
@@ -78,7 +78,7 @@ public sealed class StmCacheTests
     [InlineData(StmIsolation.ReadCommitted)]
     public async Task Weaker_isolation_levels_do_not_use_the_cache(StmIsolation isolation)
     {
-        await AddAsync("a");
+        await IncrementAsync("a");
 
         await _store.RunAsync(async tx => tx.Put("a", await tx.GetAsync<int>("a") + 1), isolation);
 
@@ -89,9 +89,9 @@ public sealed class StmCacheTests
     public async Task Concurrent_bodies_in_one_process_do_not_conflict_on_the_same_entry()
     {
         const int bodies = 50;
-        await AddAsync("a");
+        await IncrementAsync("a");
 
-        await Task.WhenAll(Enumerable.Range(0, bodies).Select(_ => Task.Run(() => AddAsync("a")))).WithTestTimeout();
+        await Task.WhenAll(Enumerable.Range(0, bodies).Select(_ => Task.Run(() => IncrementAsync("a")))).WithTestTimeout();
 
         (await _entries.GetAsync<int>("a"))!.Value.ShouldBe(1 + bodies);
         _store.Conflicts.ShouldBe(0);
@@ -109,13 +109,19 @@ public sealed class StmCacheTests
         (await _entries.Sequence("order").PeekAsync()).ShouldBe(2 + bodies);
         _store.Conflicts.ShouldBe(0);
 
-        Task AddNumberAsync() => _store.RunAsync(async tx => tx.Put($"order:{(await tx.NextAsync("order")).First}", "new"), NoPause);
+        Task AddNumberAsync() => _store.RunAsync(
+            async tx =>
+            {
+                var numbers = await tx.NextAsync("order");
+                tx.Put($"order:{numbers.First}", "new");
+            },
+            NoPause);
     }
 
     [Fact]
     public async Task Changing_a_group_member_does_not_cause_a_conflict_for_the_next_body()
     {
-        for (var time = 0; time < 3; time++)
+        for (var round = 0; round < 3; round++)
             await _store.RunAsync(async tx => tx.Put("{g}:a", await tx.GetGroupVersionAsync("g")));
 
         _store.Conflicts.ShouldBe(0);
@@ -124,14 +130,14 @@ public sealed class StmCacheTests
     [Fact]
     public async Task Transaction_body_waits_only_for_commits_that_write_what_it_reads()
     {
-        await AddAsync("a");
+        await IncrementAsync("a");
         var gate = new TaskCompletionSource();
         _store.Gate = gate.Task;
-        var writing = AddAsync("a");
-        var waiting = AddAsync("a");
+        var writing = IncrementAsync("a");
+        var waiting = IncrementAsync("a");
         _store.Gate = Task.CompletedTask;
 
-        await AddAsync("b").WithTestTimeout();
+        await IncrementAsync("b").WithTestTimeout();
         waiting.IsCompleted.ShouldBeFalse();
         gate.SetResult();
 
@@ -142,10 +148,10 @@ public sealed class StmCacheTests
     [Fact]
     public async Task Waiting_for_another_commit_can_be_canceled()
     {
-        await AddAsync("a");
+        await IncrementAsync("a");
         var gate = new TaskCompletionSource();
         _store.Gate = gate.Task;
-        var writing = AddAsync("a");
+        var writing = IncrementAsync("a");
         using var cancel = new CancellationTokenSource();
         var waiting = _store.RunAsync(async tx => tx.Put("a", await tx.GetAsync<int>("a") + 1), cancellationToken: cancel.Token);
 
@@ -156,12 +162,15 @@ public sealed class StmCacheTests
         (await writing.WithTestTimeout()).ShouldBe(2);
     }
 
-    private Task<int> AddAsync(params string[] keys) => _store.RunAsync(
+    private Task<int> IncrementAsync(params string[] keys) => _store.RunAsync(
         async tx =>
         {
             var sum = 0;
             foreach (var key in keys)
-                tx.Put(key, sum = await tx.GetAsync<int>(key) + 1);
+            {
+                sum = await tx.GetAsync<int>(key) + 1;
+                tx.Put(key, sum);
+            }
             return sum;
         },
         NoPause);

@@ -10,17 +10,17 @@ public abstract partial class StmContract<TFixture>
     [Fact]
     public async Task Transaction_body_uses_the_latest_value_when_its_cached_entry_is_stale()
     {
-        await AddAsync("a");
+        await IncrementAsync("a");
         await OtherStore.PutAsync("a", 10);
 
-        (await AddAsync("a")).ShouldBe(11);
+        (await IncrementAsync("a")).ShouldBe(11);
         (await Store.GetAsync<int>("a"))!.Value.ShouldBe(11);
     }
 
     [Fact]
     public async Task Read_only_body_returns_the_latest_value_when_its_cached_entry_is_stale()
     {
-        await AddAsync("a");
+        await IncrementAsync("a");
         await OtherStore.PutAsync("a", 10);
 
         (await Store.RunAsync(async tx => await tx.GetAsync<int>("a"))).ShouldBe(10);
@@ -29,7 +29,7 @@ public abstract partial class StmContract<TFixture>
     [Fact]
     public async Task Exception_caused_by_a_stale_cached_entry_is_not_propagated()
     {
-        await AddAsync("a");
+        await IncrementAsync("a");
         await OtherStore.PutAsync("a", 10);
 
         await Store.RunAsync(async tx => (await tx.GetAsync<int>("a")).ShouldBe(10));
@@ -38,7 +38,7 @@ public abstract partial class StmContract<TFixture>
     [Fact]
     public async Task Exception_caused_by_a_current_cached_entry_is_propagated()
     {
-        await AddAsync("a");
+        await IncrementAsync("a");
 
         await Should.ThrowAsync<FormatException>(Store.RunAsync(async tx => throw new FormatException($"{await tx.GetAsync<int>("a")}")));
     }
@@ -46,7 +46,7 @@ public abstract partial class StmContract<TFixture>
     [Fact]
     public async Task Stale_cached_entry_does_not_consume_an_attempt()
     {
-        await AddAsync("a");
+        await IncrementAsync("a");
         await OtherStore.PutAsync("a", 10);
 
         await Store.RunAsync(async tx => tx.Put("a", await tx.GetAsync<int>("a") + 1), new StmOptions { MaxAttempts = 1 });
@@ -82,7 +82,7 @@ public abstract partial class StmContract<TFixture>
             async tx =>
             {
                 await tx.GetAsync<int>("a");
-                await AddAsync("a");
+                await IncrementAsync("a");
                 tx.Put("b", 1);
             },
             new StmOptions { MaxAttempts = 5, MaxPause = TimeSpan.Zero }));
@@ -94,22 +94,22 @@ public abstract partial class StmContract<TFixture>
     [Fact]
     public async Task Cached_entry_that_was_deleted_is_treated_as_missing()
     {
-        await AddAsync("a");
+        await IncrementAsync("a");
         await OtherStore.DeleteAsync("a");
 
-        (await AddAsync("a")).ShouldBe(1);
+        (await IncrementAsync("a")).ShouldBe(1);
     }
 
     [Fact]
     public async Task Concurrent_increments_of_one_entry_through_one_store_lose_no_update()
     {
         const int workers = 50;
-        await Task.WhenAll(Enumerable.Range(0, workers).Select(_ => Task.Run(() => AddAsync("a")))).WithTestTimeout();
+        await Task.WhenAll(Enumerable.Range(0, workers).Select(_ => Task.Run(() => IncrementAsync("a")))).WithTestTimeout();
 
         (await Store.GetAsync<int>("a"))!.Value.ShouldBe(workers);
     }
 
-    private Task<int> AddAsync(string key) => Store.RunAsync(async tx =>
+    private Task<int> IncrementAsync(string key) => Store.RunAsync(async tx =>
     {
         var sum = await tx.GetAsync<int>(key) + 1;
         tx.Put(key, sum);

@@ -1,6 +1,6 @@
 namespace RedisLocking.Optimistic.Tests.Stm;
 
-/// <summary>Bodies that read many keys.</summary>
+/// <summary>Tests transaction bodies that read many keys.</summary>
 public abstract partial class StmContract<TFixture>
 {
     [Theory]
@@ -42,7 +42,8 @@ public abstract partial class StmContract<TFixture>
         await Store.RunAsync(async tx =>
         {
             var balances = await tx.GetManyAsync<int>(keys);
-            if (attempts++ == 0)
+            attempts++;
+            if (attempts == 1)
                 await OtherStore.PutAsync(keys[19], 11);
             tx.Put("total", balances.Sum());
         });
@@ -98,7 +99,8 @@ public abstract partial class StmContract<TFixture>
         await Store.RunAsync(async tx =>
         {
             var partial = await SumKeyByKeyAsync(tx, keys[..19]);
-            if (attempts++ == 0)
+            attempts++;
+            if (attempts == 1)
                 await OtherStore.ChangeAllAsync([EntryChange.Put(keys[5], 2), EntryChange.Delete(keys[19], Expected.Any)]);
             totals.Add(partial + await tx.GetAsync<int>(keys[19]));
         });
@@ -116,7 +118,8 @@ public abstract partial class StmContract<TFixture>
         {
             await tx.GetGroupVersionAsync("show");
             var taken = await Store.CountAsync(KeyRange.Group("show"));
-            if (attempts++ == 0)
+            attempts++;
+            if (attempts == 1)
                 await OtherStore.PutAsync("{show}:bob", true);
             if (taken == 0)
                 tx.Put("{show}:ann", true);

@@ -4,21 +4,21 @@ namespace RedisLocking.Optimistic.Tests.Stm;
 
 public abstract partial class StmContract<TFixture>
 {
-    private string Sequence => Tested.LockName.Value;
+    private string SequenceName => Tested.LockName.Value;
 
     [Fact]
     public async Task Failed_transaction_body_leaves_no_gap_in_a_sequence()
     {
         await Should.ThrowAsync<InvalidDataException>(() => Store.RunAsync(async tx =>
         {
-            await tx.NextAsync(Sequence);
+            await tx.NextAsync(SequenceName);
             throw new InvalidDataException();
         }));
 
-        (await AddAsync(Store)).ShouldBe([1, 2, 3]);
-        (await AddAsync(OtherStore)).ShouldBe([4, 5, 6]);
-        (await Store.GetValueAsync<string>(Key(6))).ShouldBe("new");
-        (await Store.Sequence(Sequence).PeekAsync()).ShouldBe(7);
+        (await CreateNumberedEntriesAsync(Store)).ShouldBe([1, 2, 3]);
+        (await CreateNumberedEntriesAsync(OtherStore)).ShouldBe([4, 5, 6]);
+        (await Store.GetValueAsync<string>(GetKey(6))).ShouldBe("new");
+        (await Store.Sequence(SequenceName).PeekAsync()).ShouldBe(7);
     }
 
     [Theory]
@@ -30,38 +30,38 @@ public abstract partial class StmContract<TFixture>
     {
         var options = new StmOptions { Isolation = isolation, MaxAttempts = 10_000 };
 
-        var taken = await Task.WhenAll(Enumerable.Range(0, 40).Select(body => (body % 2 == 0 ? Store : OtherStore).RunAsync(
+        var allocated = await Task.WhenAll(Enumerable.Range(0, 40).Select(body => (body % 2 == 0 ? Store : OtherStore).RunAsync(
             async tx =>
             {
-                var number = (await tx.NextAsync(Sequence)).First;
-                tx.Put(Key(number), "new");
+                var number = (await tx.NextAsync(SequenceName)).First;
+                tx.Put(GetKey(number), "new");
                 return number;
             },
             options))).WithTestTimeout();
 
-        taken.Order().ShouldBe(Enumerable.Range(1, 40).Select(number => (long)number));
+        allocated.Order().ShouldBe(Enumerable.Range(1, 40).Select(number => (long)number));
     }
 
     [Fact]
     public async Task Transaction_body_throws_when_the_sequence_is_exhausted()
     {
-        await Store.Sequence(Sequence).SetRangeAsync(SequenceOptions.Range(1, 4));
-        await AddAsync(Store);
+        await Store.Sequence(SequenceName).SetRangeAsync(SequenceOptions.Range(1, 4));
+        await CreateNumberedEntriesAsync(Store);
 
-        (await Should.ThrowAsync<SequenceExhaustedException>(() => AddAsync(OtherStore))).Left.ShouldBe(1);
-        (await Store.Sequence(Sequence).NextAsync()).First.ShouldBe(4);
+        (await Should.ThrowAsync<SequenceExhaustedException>(() => CreateNumberedEntriesAsync(OtherStore))).Left.ShouldBe(1);
+        (await Store.Sequence(SequenceName).NextAsync()).First.ShouldBe(4);
     }
 
     [Fact]
     public async Task Range_changed_by_another_store_applies_to_the_next_transaction_body()
     {
-        await Store.Sequence(Sequence).SetRangeAsync(SequenceOptions.Range(1, 4));
-        await AddAsync(Store);
-        await Should.ThrowAsync<SequenceExhaustedException>(() => AddAsync(Store));
+        await Store.Sequence(SequenceName).SetRangeAsync(SequenceOptions.Range(1, 4));
+        await CreateNumberedEntriesAsync(Store);
+        await Should.ThrowAsync<SequenceExhaustedException>(() => CreateNumberedEntriesAsync(Store));
 
-        await OtherStore.Sequence(Sequence).SetRangeAsync(SequenceOptions.Range(1, 1000));
+        await OtherStore.Sequence(SequenceName).SetRangeAsync(SequenceOptions.Range(1, 1000));
 
-        (await AddAsync(Store)).ShouldBe([4, 5, 6]);
+        (await CreateNumberedEntriesAsync(Store)).ShouldBe([4, 5, 6]);
     }
 
     [Theory]
@@ -71,69 +71,73 @@ public abstract partial class StmContract<TFixture>
     [InlineData(StmIsolation.ReadCommitted, false)]
     public async Task Transaction_body_is_retried_if_the_sequence_range_changes(StmIsolation isolation, bool readsMore)
     {
-        await Store.Sequence(Sequence).SetRangeAsync(SequenceOptions.Range(1, 3, cycle: true));
-        await Store.Sequence(Sequence).SetAsync(2);
+        await Store.Sequence(SequenceName).SetRangeAsync(SequenceOptions.Range(1, 3, cycle: true));
+        await Store.Sequence(SequenceName).SetAsync(2);
         var attempts = 0;
 
-        var taken = await Store.RunAsync(
+        var allocated = await Store.RunAsync(
             async tx =>
             {
-                var numbers = (await tx.NextAsync(Sequence, 3)).Numbers().ToArray();
-                if (attempts++ == 0)
-                    await OtherStore.Sequence(Sequence).SetRangeAsync(SequenceOptions.Range(1, 9999));
+                var numbers = (await tx.NextAsync(SequenceName, 3)).Numbers().ToArray();
+                attempts++;
+                if (attempts == 1)
+                    await OtherStore.Sequence(SequenceName).SetRangeAsync(SequenceOptions.Range(1, 9999));
                 if (readsMore)
-                    await tx.GetAsync<string>(Key(0));
+                    await tx.GetAsync<string>(GetKey(0));
                 return numbers;
             },
             isolation);
 
-        taken.ShouldBe([2, 3, 4]);
+        allocated.ShouldBe([2, 3, 4]);
         attempts.ShouldBe(2);
-        (await OtherStore.Sequence(Sequence).PeekAsync()).ShouldBe(5);
+        (await OtherStore.Sequence(SequenceName).PeekAsync()).ShouldBe(5);
     }
 
     // In this case, the store returns the new range in the reply that reports the other changes.
     [Fact]
     public async Task Transaction_body_is_retried_if_the_range_changes_with_an_entry_that_only_the_previous_attempt_read()
     {
-        await Store.Sequence(Sequence).SetRangeAsync(SequenceOptions.Range(1, 3, cycle: true));
-        await Store.Sequence(Sequence).SetAsync(2);
+        await Store.Sequence(SequenceName).SetRangeAsync(SequenceOptions.Range(1, 3, cycle: true));
+        await Store.Sequence(SequenceName).SetAsync(2);
         var attempts = 0;
 
-        var taken = await Store.RunAsync(async tx =>
+        var allocated = await Store.RunAsync(async tx =>
         {
-            if (attempts++ == 0)
-                await tx.GetAsync<string>(Key(0));
-            var numbers = (await tx.NextAsync(Sequence, 3)).Numbers().ToArray();
+            attempts++;
+            if (attempts == 1)
+                await tx.GetAsync<string>(GetKey(0));
+            var numbers = (await tx.NextAsync(SequenceName, 3)).Numbers().ToArray();
             if (attempts < 3)
-                await OtherStore.PutAsync(Key(0), "changed");
+                await OtherStore.PutAsync(GetKey(0), "changed");
             if (attempts == 2)
-                await OtherStore.Sequence(Sequence).SetRangeAsync(SequenceOptions.Range(1, 9999));
+                await OtherStore.Sequence(SequenceName).SetRangeAsync(SequenceOptions.Range(1, 9999));
             if (attempts > 1)
-                await tx.GetAsync<string>(Key(1));
+                await tx.GetAsync<string>(GetKey(1));
             return numbers;
         });
 
-        taken.ShouldBe([2, 3, 4]);
+        allocated.ShouldBe([2, 3, 4]);
         attempts.ShouldBe(3);
     }
 
     [Fact]
     public async Task Transaction_body_uses_its_own_sequence_range_instead_of_the_previous_one()
     {
-        (await TakeAsync(SequenceOptions.Range(1, 4))).ShouldBe([1, 2, 3]);
-        (await TakeAsync(SequenceOptions.Range(1, 1000))).ShouldBe([4, 5, 6]);
+        (await AllocateAsync(SequenceOptions.Range(1, 4))).ShouldBe([1, 2, 3]);
+        (await AllocateAsync(SequenceOptions.Range(1, 1000))).ShouldBe([4, 5, 6]);
 
-        Task<long[]> TakeAsync(SequenceOptions range) => Store.RunAsync(async tx => (await tx.NextAsync(Sequence, 3, range)).Numbers().ToArray());
+        Task<long[]> AllocateAsync(SequenceOptions range) => Store.RunAsync(async tx => (await tx.NextAsync(SequenceName, 3, range)).Numbers().ToArray());
     }
 
-    private string Key(long number) => $"{{{Sequence}}}:{number}";
+    private string GetKey(long number) => $"{{{SequenceName}}}:{number}";
 
-    private Task<long[]> AddAsync(IVersionedStore store) => store.RunAsync(async tx =>
+    private Task<long[]> CreateNumberedEntriesAsync(IVersionedStore store) => store.RunAsync(async tx =>
     {
-        long[] numbers = [.. (await tx.NextAsync(Sequence, 2)).Numbers(), (await tx.NextAsync(Sequence)).First];
+        var pair = await tx.NextAsync(SequenceName, 2);
+        var single = await tx.NextAsync(SequenceName);
+        long[] numbers = [.. pair.Numbers(), single.First];
         foreach (var number in numbers)
-            tx.Put(Key(number), "new");
+            tx.Put(GetKey(number), "new");
         return numbers;
     });
 }

@@ -14,7 +14,7 @@ public abstract partial class StmContract<TFixture>
     {
         await Store.PutAsync("account", new Account { Balance = 10 });
         var stale = (await Store.GetAsync<Account>("account"))!.Value;
-        await ChangeElsewhereAsync(7777);
+        await ChangeThroughOtherStoreAsync(7777);
         stale.Balance = 1;
 
         var conflict = await Should.ThrowAsync<VersionConflictException>(() => Store.RunAsync(
@@ -45,8 +45,9 @@ public abstract partial class StmContract<TFixture>
             async tx =>
             {
                 var account = (await tx.GetAsync<Account>("account"))!;
-                if (attempts++ == 0)
-                    await ChangeElsewhereAsync(100);
+                attempts++;
+                if (attempts == 1)
+                    await ChangeThroughOtherStoreAsync(100);
                 account.Balance++;
                 tx.Put("account", account);
             },
@@ -59,16 +60,16 @@ public abstract partial class StmContract<TFixture>
     public async Task Value_written_by_a_transaction_body_receives_the_new_version()
     {
         var account = new Account { Balance = 1 };
-        await Put();
+        await PutAccountAsync();
         var first = account.Version;
         first.ShouldBePositive();
         account.Balance = 2;
-        await Put();
+        await PutAccountAsync();
 
         account.Version.ShouldBe(first + 1);
         (await Store.GetAsync<Account>("account"))!.Value.Balance.ShouldBe(2);
 
-        Task Put() => Store.RunAsync(tx =>
+        Task PutAccountAsync() => Store.RunAsync(tx =>
         {
             tx.Put("account", account);
             return Task.CompletedTask;
@@ -98,7 +99,7 @@ public abstract partial class StmContract<TFixture>
         (await Store.GetAsync<Account>("other"))!.Value.Balance.ShouldBe(4);
     }
 
-    private async Task ChangeElsewhereAsync(int balance)
+    private async Task ChangeThroughOtherStoreAsync(int balance)
     {
         var account = (await OtherStore.GetAsync<Account>("account"))!.Value;
         account.Balance = balance;

@@ -46,7 +46,8 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
         await Store.RunAsync(async tx =>
         {
             var a = await tx.GetAsync<int>("a");
-            if (attempts++ == 0)
+            attempts++;
+            if (attempts == 1)
                 await OtherStore.PutAsync("a", 10);
             tx.Put("a", a + 1);
         });
@@ -62,7 +63,8 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
         await Store.RunAsync(async tx =>
         {
             var before = await tx.GetEntryAsync<int>("a");
-            if (attempts++ == 0)
+            attempts++;
+            if (attempts == 1)
                 await OtherStore.PutAsync("a", 1);
             else if (attempts == 2)
                 await OtherStore.DeleteAsync("a");
@@ -96,7 +98,8 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
             {
                 await tx.GetAsync<int>("cold");
                 await tx.GetAsync<int>("hot");
-                await OtherStore.PutAsync(++attempts == 3 ? "cold" : "hot", attempts);
+                attempts++;
+                await OtherStore.PutAsync(attempts == 3 ? "cold" : "hot", attempts);
                 tx.Put("result", attempts);
             },
             options));
@@ -118,15 +121,16 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
 
         await Store.RunAsync(async tx =>
         {
-            var first = attempts++ == 0;
+            attempts++;
+            var isFirstAttempt = attempts == 1;
             await tx.GetAsync<int>("a");
-            if (first)
+            if (isFirstAttempt)
                 await OtherStore.ChangeAllAsync([EntryChange.Put("a", 2), EntryChange.Put("b", 2)]);
             try
             {
                 await tx.GetAsync<int>("b");
             }
-            catch (Exception) when (first)
+            catch (Exception) when (isFirstAttempt)
             {
                 tx.Put("swallowed", true);
             }
@@ -156,15 +160,15 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
     [Fact]
     public async Task Completed_transaction_cannot_be_used()
     {
-        StmTransaction? kept = null;
+        StmTransaction? completed = null;
         await Store.RunAsync(tx =>
         {
-            kept = tx;
+            completed = tx;
             return Task.CompletedTask;
         });
 
-        Should.Throw<InvalidOperationException>(() => kept!.Put("a", 1)).Message.ShouldContain("has already returned");
-        await Should.ThrowAsync<InvalidOperationException>(async () => await kept!.GetAsync<int>("a"));
+        Should.Throw<InvalidOperationException>(() => completed!.Put("a", 1)).Message.ShouldContain("has already returned");
+        await Should.ThrowAsync<InvalidOperationException>(async () => await completed!.GetAsync<int>("a"));
     }
 
     [Theory]
@@ -177,7 +181,8 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
     [Fact]
     public async Task Concurrent_transaction_bodies_on_the_same_entries_lose_no_update()
     {
-        const int workers = 8, rounds = 20;
+        const int workers = 8;
+        const int rounds = 20;
         await Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(async () =>
         {
             var store = worker % 2 == 0 ? Store : OtherStore;

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace RedisLocking.Optimistic.Tests.Stm;
 
-/// <summary>The number of keys that a body can read and write.</summary>
+/// <summary>Tests the limits on the number of keys that a body can read and write.</summary>
 [Tier.Unit]
 public sealed class StmLimitTests
 {

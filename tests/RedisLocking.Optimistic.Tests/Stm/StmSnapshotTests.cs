@@ -2,7 +2,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace RedisLocking.Optimistic.Tests.Stm;
 
-/// <summary>At the snapshot levels, every attempt sees only a state that existed in the store.</summary>
+/// <summary>Verifies that at the snapshot isolation levels, every attempt sees only a state that existed in the store.</summary>
 [Tier.Unit]
 public sealed class StmSnapshotTests
 {
@@ -31,7 +31,8 @@ public sealed class StmSnapshotTests
         await store.RunAsync(async tx =>
         {
             await tx.GetAsync<int>("a");
-            if (attempts++ > 0)
+            attempts++;
+            if (attempts > 1)
                 return;
             await store.ChangeAllAsync([EntryChange.Put("a", 1), EntryChange.Put("b", 1)]);
             try

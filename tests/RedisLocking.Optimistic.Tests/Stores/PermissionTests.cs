@@ -17,12 +17,12 @@ public sealed class PermissionTests : IAsyncLifetime
     public async Task Store_operations_work_with_the_documented_permissions()
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values"));
-        await using var store = Open();
+        await using var store = CreateStore();
         await using var locks = new RedisLockProvider(
             new RedisLockOptions { ConnectionString = _redis.Server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall });
         await using var lease = await locks.Mutex("account").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await UseAsync(store);
+        await RunBasicOperationsAsync(store);
         (await store.Txn().If(lease.IsHeld()).Then(Op.Put("guarded", 1)).CommitAsync()).Succeeded.ShouldBeTrue();
 
         (await _redis.GetDenialsAsync("locks:", "store:")).ShouldBeEmpty();
@@ -32,7 +32,7 @@ public sealed class PermissionTests : IAsyncLifetime
     public async Task Listing_works_with_the_documented_permissions()
     {
         await _redis.AllowOnlyAsync([.. DocumentedPermissions.For("versioned values"), .. DocumentedPermissions.Row("listing versioned values")]);
-        await using var store = Open();
+        await using var store = CreateStore();
         await store.PutAsync("settings", 1);
 
         (await store.ListAsync<int>(KeyRange.All)).Entries.Single().Key.ShouldBe("settings");
@@ -46,7 +46,7 @@ public sealed class PermissionTests : IAsyncLifetime
     public async Task Lifetimes_work_with_the_documented_permissions_and_write_nothing_without_them()
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values"));
-        await using var store = Open();
+        await using var store = CreateStore();
         (await Should.ThrowAsync<StoreUnavailableException>(async () => await store.PutAsync("settings", 1, Lifetime.Of(TimeSpan.FromMilliseconds(1)))))
             .Message.ShouldContain("lacks a permission");
         (await store.GetAsync<int>("settings")).ShouldBeNull();
@@ -66,7 +66,7 @@ public sealed class PermissionTests : IAsyncLifetime
     public async Task History_works_with_the_documented_permissions()
     {
         await _redis.AllowOnlyAsync([.. DocumentedPermissions.For("versioned values"), .. DocumentedPermissions.Row("history of versioned values")]);
-        await using var store = Open();
+        await using var store = CreateStore();
         await store.History.EnableAsync(new HistoryLimits { MaxVersions = 2, MaxAge = TimeSpan.FromHours(1), MaxAgeOfDeleted = TimeSpan.FromMinutes(1) });
         var initial = await store.PutAsync("quiet", 0);
         for (var value = 1; value < 5; value++)
@@ -89,12 +89,12 @@ public sealed class PermissionTests : IAsyncLifetime
     [Fact]
     public async Task Writer_without_history_permissions_leaves_no_partial_change()
     {
-        await using var administrator = Open();
+        await using var administrator = CreateStore();
         await administrator.History.EnableAsync(new HistoryLimits { MaxVersions = 1 });
         await administrator.PutAsync("settings", 0);
         var initial = (await administrator.PutAsync("settings", 1)).ModifyRevision;
         await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values"));
-        await using var writer = Open();
+        await using var writer = CreateStore();
 
         var exception = await Should.ThrowAsync<StoreUnavailableException>(
             async () => await writer.ChangeAllAsync([EntryChange.Put("settings", 3), EntryChange.Put("new", 3)]));
@@ -115,14 +115,14 @@ public sealed class PermissionTests : IAsyncLifetime
     public async Task Missing_permission_is_reported_as_a_permission_error(string missing)
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values").Where(rule => rule != $"+{missing}"));
-        await using var store = Open();
+        await using var store = CreateStore();
 
-        var exception = await Should.ThrowAsync<StoreUnavailableException>(() => UseAsync(store));
+        var exception = await Should.ThrowAsync<StoreUnavailableException>(() => RunBasicOperationsAsync(store));
 
         exception.Message.ShouldContain("lacks a permission");
     }
 
-    private static async Task UseAsync(RedisVersionedStore store)
+    private static async Task RunBasicOperationsAsync(RedisVersionedStore store)
     {
         var entry = await store.PutAsync("settings", 1, Expected.Absent);
         (await store.GetAsync<int>("settings"))!.Version.ShouldBe(entry.Version);
@@ -131,6 +131,6 @@ public sealed class PermissionTests : IAsyncLifetime
         (await store.Sequence("invoice").NextAsync()).First.ShouldBe(1);
     }
 
-    private RedisVersionedStore Open() =>
+    private RedisVersionedStore CreateStore() =>
         new(new RedisStoreOptions { ConnectionString = _redis.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
 }

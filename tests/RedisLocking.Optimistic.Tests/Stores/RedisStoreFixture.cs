@@ -65,8 +65,11 @@ internal sealed class TestedRedisStore(string connectionString, string test, str
     {
         await using var redis = await ConnectionMultiplexer.ConnectAsync(connectionString + ",connectTimeout=30000,asyncTimeout=30000");
         var pattern = partition is null ? $"{test}-store:revision" : $"{test}-store:revision:{{*}}";
-        var key = await redis.GetServers().Where(server => !server.IsReplica).ToAsyncEnumerable()
-            .SelectMany(server => server.KeysAsync(pattern: pattern)).FirstAsync();
+        var key = await redis.GetServers()
+            .Where(server => !server.IsReplica)
+            .ToAsyncEnumerable()
+            .SelectMany(server => server.KeysAsync(pattern: pattern))
+            .FirstAsync();
         await redis.GetDatabase().ScriptEvaluateAsync(StoreScripts.Skip, [key], [(long)time.TotalMicroseconds]);
     }
 

@@ -8,13 +8,13 @@ public abstract partial class TransactionContract<TFixture>
     [Fact]
     public async Task Sequence_numbers_are_allocated_atomically_with_the_transaction()
     {
-        var two = Op.Next(Invoice, 2);
-        var one = Op.Next(Invoice);
+        var nextPair = Op.Next(Invoice, 2);
+        var nextSingle = Op.Next(Invoice);
         var key = $"{{{Invoice}}}:a";
 
-        var taken = await Store.Txn().Then(two, Op.Put(key, 1), one).CommitAsync();
-        taken.Of(two).Numbers().ShouldBe([1, 2]);
-        taken.Of(one).First.ShouldBe(3);
+        var result = await Store.Txn().Then(nextPair, Op.Put(key, 1), nextSingle).CommitAsync();
+        result.Of(nextPair).Numbers().ShouldBe([1, 2]);
+        result.Of(nextSingle).First.ShouldBe(3);
 
         (await Store.Txn().If(Compare.Absent(key)).Then(Op.Next(Invoice)).CommitAsync()).Succeeded.ShouldBeFalse();
         await Should.ThrowAsync<VersionConflictException>(
@@ -41,11 +41,11 @@ public abstract partial class TransactionContract<TFixture>
     public async Task Stored_sequence_range_applies_in_transactions()
     {
         await Store.Sequence(Invoice).SetRangeAsync(SequenceOptions.Range(7, 8, cycle: true));
-        var three = new[] { Op.Next(Invoice), Op.Next(Invoice), Op.Next(Invoice) };
+        var operations = new[] { Op.Next(Invoice), Op.Next(Invoice), Op.Next(Invoice) };
 
-        var taken = await OtherStore.Txn().Then(three).CommitAsync();
+        var result = await OtherStore.Txn().Then(operations).CommitAsync();
 
-        three.Select(op => taken.Of(op).First).ShouldBe([7, 8, 7]);
+        operations.Select(op => result.Of(op).First).ShouldBe([7, 8, 7]);
         (await Should.ThrowAsync<SequenceRangeException>(async () => await Store.Txn().Then(Op.Next(Invoice, 1, SequenceOptions.Range(1, 9))).CommitAsync()))
             .Range.Minimum.ShouldBe(7);
     }

@@ -1,6 +1,6 @@
 namespace RedisLocking.Optimistic.Tests.Transactions;
 
-/// <summary>Comparisons with types that convert implicitly to <see cref="double"/>.</summary>
+/// <summary>Tests comparisons with types that convert implicitly to <see cref="double"/>.</summary>
 public abstract partial class TransactionContract<TFixture>
 {
     [Theory]

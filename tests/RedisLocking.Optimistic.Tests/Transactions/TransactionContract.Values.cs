@@ -43,7 +43,7 @@ public abstract partial class TransactionContract<TFixture>
     [Fact]
     public async Task Objects_are_compared_by_JSON_content()
     {
-        var order = new Order("ann", [1, 2], new Dictionary<string, double> { ["x"] = 0.1, ["y"] = 2 }, null);
+        var order = new Order("ann", [1, 2], new Dictionary<string, double> { ["x"] = 0.1, ["y"] = 2 }, Note: null);
         await Store.PutAsync("order", order);
         await OtherStore.ExecuteAsync(
             new TransactionRequest(
@@ -103,7 +103,7 @@ public abstract partial class TransactionContract<TFixture>
             .Message.ShouldContain("only Equal and NotEqual");
         Should.Throw<ArgumentException>(() => new Comparison(ComparisonTarget.Json, "a", ComparisonOperator.Equal, "{a}"))
             .Message.ShouldContain("is not valid JSON: '{a}'");
-        Should.Throw<ArgumentException>(() => new TransactionRequest([Compare.Value("a").Equal(new Order("ann", [], [], null))], [], []))
+        Should.Throw<ArgumentException>(() => new TransactionRequest([Compare.Value("a").Equal(new Order("ann", [], [], Note: null))], [], []))
             .Message.ShouldContain("Use store.Txn()");
     }
 

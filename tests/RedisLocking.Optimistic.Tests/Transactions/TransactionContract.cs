@@ -45,14 +45,14 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
         var again = Op.Put("a", 2);
         var get = Op.Get<int>("a");
         var delete = Op.Delete("a");
-        var gone = Op.Get<int>("a");
+        var getAfterDelete = Op.Get<int>("a");
         var created = Op.Put("a", 3);
 
-        var result = await Store.Txn().Then(put, again, get, delete, gone, created).CommitAsync();
+        var result = await Store.Txn().Then(put, again, get, delete, getAfterDelete, created).CommitAsync();
 
         result.Of(get)!.Value.ShouldBe(2);
         result.Of(again).Version.ShouldBe(result.Of(put).Version);
-        result.Of(gone).ShouldBeNull();
+        result.Of(getAfterDelete).ShouldBeNull();
         result.Of(created).CreateRevision.ShouldBe(result.Revision);
         (await Store.GetAsync<int>("a"))!.Value.ShouldBe(3);
     }
@@ -92,16 +92,16 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
     [InlineData(0, ">", false)]
     [InlineData(1, "<", true)]
     [InlineData(0, "<", false)]
-    public async Task Versions_and_revisions_support_every_comparison_operator(int distance, string operation, bool holds)
+    public async Task Versions_and_revisions_support_every_comparison_operator(int offset, string operation, bool expected)
     {
         await Store.PutAsync("a", 0);
         var a = await Store.PutAsync("a", 1);
 
-        (await EvaluateAsync(With(Compare.Version("a"), a.Version + distance))).ShouldBe(holds);
-        (await EvaluateAsync(With(Compare.CreateRevision("a"), a.CreateRevision + distance))).ShouldBe(holds);
-        (await EvaluateAsync(With(Compare.ModifyRevision("a"), a.ModifyRevision + distance))).ShouldBe(holds);
+        (await EvaluateAsync(CreateComparison(Compare.Version("a"), a.Version + offset))).ShouldBe(expected);
+        (await EvaluateAsync(CreateComparison(Compare.CreateRevision("a"), a.CreateRevision + offset))).ShouldBe(expected);
+        (await EvaluateAsync(CreateComparison(Compare.ModifyRevision("a"), a.ModifyRevision + offset))).ShouldBe(expected);
 
-        Comparison With(NumberComparison compare, long number) => operation switch
+        Comparison CreateComparison(NumberComparison compare, long number) => operation switch
         {
             "===" => compare.Equal(number),
             "!" => compare.NotEqual(number),

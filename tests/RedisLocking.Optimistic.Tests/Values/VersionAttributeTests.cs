@@ -5,7 +5,7 @@ using static RedisLocking.Optimistic.Tests.Values.VersionedEntities;
 
 namespace RedisLocking.Optimistic.Tests.Values;
 
-/// <summary>Each way to declare a <see cref="VersionAttribute"/> property is either checked or rejected.</summary>
+/// <summary>Verifies that each way to declare a <see cref="VersionAttribute"/> property is either checked or rejected.</summary>
 [Tier.Unit]
 public sealed partial class VersionAttributeTests
 {

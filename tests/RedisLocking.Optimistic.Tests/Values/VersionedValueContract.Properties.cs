@@ -51,13 +51,13 @@ public abstract partial class VersionedValueContract<TFixture>
     [Fact]
     public async Task Batch_updates_the_version_properties_of_its_objects()
     {
-        var one = new Account { Balance = 1 };
-        var other = new Account { Balance = 2 };
-        var versions = await Store.ChangeAllAsync([EntryChange.Put("one", one), EntryChange.Put("other", other)]);
+        var firstAccount = new Account { Balance = 1 };
+        var secondAccount = new Account { Balance = 2 };
+        var versions = await Store.ChangeAllAsync([EntryChange.Put("one", firstAccount), EntryChange.Put("other", secondAccount)]);
 
-        versions.ShouldBe([one.Version, other.Version]);
+        versions.ShouldBe([firstAccount.Version, secondAccount.Version]);
         await Should.ThrowAsync<VersionConflictException>(
-            async () => await Store.ChangeAllAsync([EntryChange.Put("one", one), EntryChange.Put("other", new Account())]));
+            async () => await Store.ChangeAllAsync([EntryChange.Put("one", firstAccount), EntryChange.Put("other", new Account())]));
     }
 
     [Fact]

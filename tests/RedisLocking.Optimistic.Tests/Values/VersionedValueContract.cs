@@ -39,14 +39,14 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     public async Task Stale_version_causes_a_conflict_that_includes_the_current_entry()
     {
         var read = await Store.PutAsync("a", "old");
-        var now = await OtherStore.PutAsync("a", "new");
+        var current = await OtherStore.PutAsync("a", "new");
 
         var conflict = await Should.ThrowAsync<VersionConflictException>(async () => await Store.PutAsync("a", "mine", read.Version));
 
         conflict.Key.ShouldBe("a");
-        conflict.Current!.Version.ShouldBe(now.Version);
+        conflict.Current!.Version.ShouldBe(current.Version);
         Encoding.UTF8.GetString(conflict.Current.Value.Span).ShouldBe("\"new\"");
-        conflict.Message.ShouldContain($"expected to be version {read.Version} and is version {now.Version}");
+        conflict.Message.ShouldContain($"expected to be version {read.Version} and is version {current.Version}");
         (await Store.GetAsync<string>("a"))!.Value.ShouldBe("new");
     }
 
@@ -77,7 +77,7 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     public async Task Recreated_key_never_reuses_a_previous_version()
     {
         var seen = new List<long>();
-        for (var life = 0; life < 5; life++)
+        for (var generation = 0; generation < 5; generation++)
         {
             for (var change = 0; change < 3; change++)
                 seen.Add((await Store.PutAsync("a", change)).Version);
