@@ -1,5 +1,6 @@
 using RedisLocking.Core.Locks;
 using RedisLocking.Scripting;
+using RedisLocking.Simulation.Tests.Store;
 using RedisLocking.Simulation.Tests.World;
 using RedisLocking.Waiting;
 
