@@ -44,7 +44,12 @@ internal sealed class Campaign
         var started = Clock.Now;
         await PlayAsync(started + _plan.Length);
         var events = await _environment.DrainAsync();
-        var rules = new CampaignRules { Windows = _windows, KeysAtEnd = await KeysAtEndAsync(), MaxTokenLead = _environment.Servers.MaxTokenLead(_environment.HoldOff) };
+        var rules = new CampaignRules
+        {
+            Windows = _windows,
+            KeysAtEnd = await KeysAtEndAsync(),
+            MaxTokenLead = _environment.Servers.MaxTokenLead(_environment.HoldOff),
+        };
         var channels = await _environment.Servers.ChannelsAsync();
         HistoryEvent[] history = [.. events.Where(historyEvent => historyEvent is not ResourceUsage), .. _faults];
         return new CampaignReport(_plan, HistoryChecker.Check(history, rules), history, [.. events.OfType<ResourceUsage>()], _figures, channels);
@@ -76,23 +81,33 @@ internal sealed class Campaign
         }
     }
 
-    private bool IsOver(TimeSpan end) => Clock.Now >= end && (_environment.CountGrants() >= _plan.MinGrants || Clock.Now >= end + TestTimeouts.LongOperation);
+    private bool IsOver(TimeSpan end) =>
+        Clock.Now >= end && (_environment.CountGrants() >= _plan.MinGrants || Clock.Now >= end + TestTimeouts.LongOperation);
 
     private async Task InjectAndRecordAsync(CampaignFault fault, Random random)
     {
         var started = Clock.Now;
         var seed = random.Next();
         if (fault.AllowsClosing && random.Next(2) == 0)
-            await _environment.Workers[random.Next(_environment.Workers.Count)].ReplaceProviderAsync(TimeSpan.FromMilliseconds(random.Next(MaxCloseDelayMilliseconds)));
-        var target = await PlayAsync(fault, seed);
+        {
+            var worker = _environment.Workers[random.Next(_environment.Workers.Count)];
+            var closeDelay = TimeSpan.FromMilliseconds(random.Next(MaxCloseDelayMilliseconds));
+            await worker.ReplaceProviderAsync(closeDelay);
+        }
+
+        var target = await InjectWithRetriesAsync(fault, seed);
         var ended = Clock.Now;
         _faults.Add(new Fault(started, target, fault.Name, ended) { StallsProcess = fault.StallsProcess });
-        if (fault.OverlapReason is { } reason && !(fault.LosesData && _environment.Servers.HasRestartHoldOff))
-            _windows.Add(new FaultWindow(started, ended + (_plan.Ttl > HandoffWindow ? _plan.Ttl : HandoffWindow), reason));
+        var isCoveredByHoldOff = fault.LosesData && _environment.Servers.HasRestartHoldOff;
+        if (fault.OverlapReason is { } reason && !isCoveredByHoldOff)
+        {
+            var maxOverlap = _plan.Ttl > HandoffWindow ? _plan.Ttl : HandoffWindow;
+            _windows.Add(new FaultWindow(started, ended + maxOverlap, reason));
+        }
     }
 
     // Injects a fault. If the primary is demoted between the lookup and the command, the fault is restarted on the new primary.
-    private async Task<string> PlayAsync(CampaignFault fault, int seed)
+    private async Task<string> InjectWithRetriesAsync(CampaignFault fault, int seed)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -109,13 +124,16 @@ internal sealed class Campaign
 
     private async Task<IReadOnlyList<string>> KeysAtEndAsync()
     {
-        for (var started = Clock.Now; ;)
+        var started = Clock.Now;
+        while (true)
         {
             var left = new List<string>();
-            foreach (var key in (await _environment.Servers.KeysAsync()).Where(IsLeftover))
+            var keys = await _environment.Servers.KeysAsync();
+            foreach (var key in keys.Where(IsLeftover))
             {
                 // The lease of a closed or expired session remains until the next caller acquires the lock. A live session is detected by its own key.
-                if (!await SessionLeases.HoldsAsync(await _environment.Servers.GetPrimaryAsync(key), key))
+                var primary = await _environment.Servers.GetPrimaryAsync(key);
+                if (!await SessionLeases.HoldsAsync(primary, key))
                     left.Add(key);
             }
 

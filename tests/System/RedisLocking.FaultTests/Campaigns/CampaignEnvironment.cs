@@ -36,7 +36,8 @@ internal sealed class CampaignEnvironment : IAsyncDisposable
     public static async Task<CampaignEnvironment> StartAsync(CampaignPlan plan)
     {
         var servers = await plan.Servers();
-        var environment = new CampaignEnvironment(plan, servers, await RedisServer.StartAsync());
+        var register = await RedisServer.StartAsync();
+        var environment = new CampaignEnvironment(plan, servers, register);
         try
         {
             for (var index = 0; index < plan.Workers; index++)

@@ -43,12 +43,18 @@ internal sealed record CampaignReport(
     // Summarizes steady-state resource usage. The first quarter of each process's samples is skipped, because it includes JIT compilation and connecting.
     private string SummarizeProcesses()
     {
-        var settled = Processes.GroupBy(item => item.Process).SelectMany(process => process.OrderBy(item => item.At).Skip(process.Count() / 4)).ToList();
+        var settled = Processes
+            .GroupBy(item => item.Process)
+            .SelectMany(process => process.OrderBy(item => item.At).Skip(process.Count() / 4))
+            .ToList();
         if (settled.Count == 0)
-            return "no process lived long enough for figures";
-        var (early, late) = (GetMedianHeapMegabytes(settled, late: false), GetMedianHeapMegabytes(settled, late: true));
-        return FormattableString.Invariant(
-            $"threads up to {settled.Max(item => item.Threads)}, timers up to {settled.Max(item => item.Timers)}, median heap {early:0.0} MB, then {late:0.0} MB");
+            return "no process ran long enough to report its resource usage";
+
+        var maxThreads = settled.Max(item => item.Threads);
+        var maxTimers = settled.Max(item => item.Timers);
+        var earlyHeap = GetMedianHeapMegabytes(settled, late: false);
+        var lateHeap = GetMedianHeapMegabytes(settled, late: true);
+        return FormattableString.Invariant($"threads up to {maxThreads}, timers up to {maxTimers}, median heap {earlyHeap:0.0} MB, then {lateHeap:0.0} MB");
     }
 
     private static double GetMedianHeapMegabytes(List<ResourceUsage> figures, bool late)

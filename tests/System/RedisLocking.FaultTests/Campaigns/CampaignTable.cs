@@ -7,13 +7,13 @@ internal static class CampaignTable
 {
     private static readonly (string Head, Func<CampaignReport, int> Count)[] Columns =
     [
-        ("asks", report => report.Verdict.Counts.Attempts),
+        ("attempts", report => report.Verdict.Counts.Attempts),
         ("grants", report => report.Verdict.Counts.Grants),
-        ("refused", report => report.Verdict.Counts.Rejections),
+        ("rejected", report => report.Verdict.Counts.Rejections),
         ("unavailable", report => report.Verdict.Counts.Unavailable),
         ("lost", report => report.Verdict.Counts.Losses),
         ("writes", report => report.Verdict.Counts.Writes.Values.Sum()),
-        ("stale writes refused", report => report.Verdict.Counts.Writes.GetValueOrDefault(WriteOutcome.Refused)),
+        ("stale writes rejected", report => report.Verdict.Counts.Writes.GetValueOrDefault(WriteOutcome.Refused)),
         ("faults", report => report.Verdict.Counts.Faults.Values.Sum()),
         ("documented double holds", report => report.Verdict.Counts.DocumentedDoubleHolds),
         ("violations", report => report.Verdict.Violations.Count),
@@ -22,7 +22,9 @@ internal static class CampaignTable
     public static string Format(IReadOnlyList<CampaignReport> reports)
     {
         IEnumerable<string> rows = reports.Select(report => Row([report.Plan.Topology, .. Columns.Select(column => Text(column.Count(report)))]));
-        var kinds = reports.SelectMany(report => report.Verdict.Counts.Faults).GroupBy(fault => fault.Key)
+        var kinds = reports
+            .SelectMany(report => report.Verdict.Counts.Faults)
+            .GroupBy(fault => fault.Key)
             .Select(kind => (Name: kind.Key, Count: kind.Sum(pair => pair.Value)));
         return string.Join(
             Environment.NewLine,

@@ -5,17 +5,17 @@ namespace RedisLocking.FaultTests.Campaigns;
 /// <summary>Runs a campaign on each topology for an equal share of the time, and then prints a summary table.</summary>
 internal static class LongCampaign
 {
+    private const int UsageExitCode = 2;
+
     /// <summary>Runs the campaigns that the command line specifies. Returns the exit code, which is 0 if there were no violations.</summary>
     public static async Task<int> RunAsync(string[] options)
     {
-        if (Parse(options) is not var (minutes, seed, only, words)
-            || CampaignTopologies.All.Keys.Where(name => only is null || name == only).ToList() is not { Count: > 0 } topologies)
-        {
-            await Console.Error.WriteLineAsync(
-                "Usage: campaign --minutes N --seed S [--topology \"NAME\"] [--faults \"WORD,WORD\"], "
-                + $"where NAME is one of: {string.Join(", ", CampaignTopologies.All.Keys)}");
-            return 2;
-        }
+        if (Parse(options) is not var (minutes, seed, selectedTopology, words))
+            return await PrintUsageAsync();
+
+        var topologies = CampaignTopologies.All.Keys.Where(name => selectedTopology is null || name == selectedTopology).ToList();
+        if (topologies.Count == 0)
+            return await PrintUsageAsync();
 
         var reports = new List<CampaignReport>();
         foreach (var topology in topologies)
@@ -34,12 +34,20 @@ internal static class LongCampaign
 
         if (reports.TrueForAll(report => report.Verdict.Counts.Faults.Count == 0))
         {
-            await Console.Error.WriteLineAsync("No fault was played. --faults takes parts of the faults' names, for example \"application,late,silent\".");
-            return 2;
+            await Console.Error.WriteLineAsync("No fault was injected. --faults takes parts of the faults' names, for example \"application,late,silent\".");
+            return UsageExitCode;
         }
 
         Console.WriteLine(CampaignTable.Format(reports));
         return reports.TrueForAll(report => report.IsClean) ? 0 : 1;
+    }
+
+    private static async Task<int> PrintUsageAsync()
+    {
+        await Console.Error.WriteLineAsync(
+            "Usage: campaign --minutes N --seed S [--topology \"NAME\"] [--faults \"WORD,WORD\"], "
+            + $"where NAME is one of: {string.Join(", ", CampaignTopologies.All.Keys)}");
+        return UsageExitCode;
     }
 
     private static (double Minutes, int Seed, string? Topology, string[]? Faults)? Parse(string[] options)

@@ -16,17 +16,25 @@ internal sealed class ServerStatistics(CampaignServers servers)
         var clients = 0;
         foreach (var primary in await servers.GetPrimariesAsync())
         {
-            clients += (await primary.QueryAsync("CLIENT", "LIST")).Text!.Count(item => item == '\n');
-            NativeDeletes = Math.Max(NativeDeletes, CommandStatistics.NativeDeletes((await primary.QueryAsync("INFO", "commandstats")).Text!));
+            var clientList = await primary.QueryAsync("CLIENT", "LIST");
+            clients += clientList.Text!.Count(character => character == '\n');
+            var statistics = await primary.QueryAsync("INFO", "commandstats");
+            NativeDeletes = Math.Max(NativeDeletes, CommandStatistics.NativeDeletes(statistics.Text!));
         }
 
-        _samples.Add(((await servers.KeysAsync()).Count, clients, (await servers.ChannelsAsync()).Count));
+        var keys = await servers.KeysAsync();
+        var channels = await servers.ChannelsAsync();
+        _samples.Add((keys.Count, clients, channels.Count));
     }
 
-    public override string ToString() =>
-        _samples.Count == 0
-            ? "no figures"
-            : $"keys {Range(item => item.Keys)}, clients {Range(item => item.Clients)}, channels {Range(item => item.Channels)}, {NativeDeletes} native deletes";
+    public override string ToString()
+    {
+        if (_samples.Count == 0)
+            return "no samples";
+
+        return $"keys {Range(item => item.Keys)}, clients {Range(item => item.Clients)}, channels {Range(item => item.Channels)}, "
+            + $"{NativeDeletes} native deletes";
+    }
 
     private string Range(Func<(int Keys, int Clients, int Channels), int> selector) => $"{_samples.Min(selector)} to {_samples.Max(selector)}";
 }

@@ -84,9 +84,11 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         // A process that is killed right after it's elected, as the final leader can be, might not have reported its token.
         var maxUnreported = succession["killed"].Count + 1;
         leaderTokens.Count.ShouldBeGreaterThan(Rounds - maxUnreported);
-        var written = (await server.CliAsync("LRANGE", List, "0", "-1")).Texts.Select(token => long.Parse(token!, CultureInfo.InvariantCulture)).ToList();
+        var writtenReply = await server.CliAsync("LRANGE", List, "0", "-1");
+        var written = writtenReply.Texts.Select(token => long.Parse(token!, CultureInfo.InvariantCulture)).ToList();
         written.ShouldBe(written.Order());
-        output.WriteLine($"{leaderTokens.Count} leaders, {written.Count} guarded writes; observed {observer.Tokens.Count} and {flakyObserver.Tokens.Count} of them");
+        output.WriteLine(
+            $"{leaderTokens.Count} leaders, {written.Count} guarded writes; observed {observer.Tokens.Count} and {flakyObserver.Tokens.Count} of them");
         foreach (var observed in new[] { observer.Tokens, flakyObserver.Tokens })
         {
             observed.ShouldBe(observed.Distinct().Order());
@@ -141,7 +143,11 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
     {
         LeaderInfo? leader = null;
         await Eventually.BecomesTrueAsync(
-            async () => (leader = await locks.Election("billing").GetLeaderAsync()) is not null && (after is null || leader.FencingToken > after),
+            async () =>
+            {
+                leader = await locks.Election("billing").GetLeaderAsync();
+                return leader is not null && (after is null || leader.FencingToken > after);
+            },
             "a new leader was elected");
         return leader!;
     }

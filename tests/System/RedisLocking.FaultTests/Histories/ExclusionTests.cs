@@ -21,7 +21,7 @@ public sealed class ExclusionTests
         var violation = new HistoryBuilder().Held("a", 0, 10, token: 1).Held("b", 9, 20, token: 2).SingleViolation();
 
         violation.Check.ShouldBe("one holder at a time");
-        violation.Message.ShouldBe("a and b held job at once, and no fault explains it");
+        violation.Message.ShouldBe("a and b held job concurrently, and no fault explains it");
         violation.Excerpt.Count.ShouldBe(8);
     }
 
@@ -49,12 +49,12 @@ public sealed class ExclusionTests
     [Fact]
     public void Overlapping_holders_with_the_same_token_are_a_violation_even_in_a_fault_window() =>
         new HistoryBuilder().Held("a", 0, 10, token: 1).Held("b", 9, 20, token: 1).Check(Failover).Violations
-            .ShouldContain(violation => violation.Message == "a and b held job at once, with one token for both");
+            .ShouldContain(violation => violation.Message == "a and b held job concurrently, with one token for both");
 
     [Fact]
     public void Later_holder_with_a_lower_token_is_a_violation_even_in_a_fault_window() =>
         new HistoryBuilder().Held("a", 0, 20, token: 2).Held("b", 9, 30, token: 1, requestedAt: 8).Check(Failover).Violations
-            .ShouldContain(violation => violation.Message == "a and b held job at once, and the later grant has the smaller token");
+            .ShouldContain(violation => violation.Message == "a and b held job concurrently, and the later grant has the smaller token");
 
     [Fact]
     public void Lease_that_is_received_later_can_have_been_granted_first()
@@ -88,7 +88,9 @@ public sealed class ExclusionTests
 
     [Fact]
     public void Acquisition_after_a_lost_lease_is_not_a_violation() =>
-        new HistoryBuilder().Granted("a", 0, token: 1, attemptId => new StillHeld(Ms(5), "a", attemptId), attemptId => new Lost(Ms(8), "a", attemptId)).Held("b", 9, 20, token: 2)
+        new HistoryBuilder()
+            .Granted("a", 0, token: 1, attemptId => new StillHeld(Ms(5), "a", attemptId), attemptId => new Lost(Ms(8), "a", attemptId))
+            .Held("b", 9, 20, token: 2)
             .Check().IsClean.ShouldBeTrue();
 
     [Fact]
@@ -105,8 +107,10 @@ public sealed class ExclusionTests
 
         new HistoryBuilder().Granted("a", 0, token: 1, kept).Held("b", 50, 60, token: 2).Check().IsClean.ShouldBeFalse();
         new HistoryBuilder().Granted("a", 0, token: 1, kept, _ => new Exited(Ms(20), "a")).Held("b", 50, 60, token: 2).Check().IsClean.ShouldBeTrue();
-        new HistoryBuilder().Granted("a", 0, token: 1, kept, attemptId => new Lost(Ms(20), "a", attemptId)).Held("b", 50, 60, token: 2).Check().IsClean.ShouldBeTrue();
-        new HistoryBuilder().Granted("a", 0, token: 1, kept, attemptId => new Releasing(Ms(20), "a", attemptId)).Held("b", 50, 60, token: 2).Check().IsClean.ShouldBeTrue();
+        new HistoryBuilder().Granted("a", 0, token: 1, kept, attemptId => new Lost(Ms(20), "a", attemptId)).Held("b", 50, 60, token: 2)
+            .Check().IsClean.ShouldBeTrue();
+        new HistoryBuilder().Granted("a", 0, token: 1, kept, attemptId => new Releasing(Ms(20), "a", attemptId)).Held("b", 50, 60, token: 2)
+            .Check().IsClean.ShouldBeTrue();
     }
 
     [Fact]
@@ -116,8 +120,10 @@ public sealed class ExclusionTests
     [Fact]
     public void Writer_overlapping_a_reader_is_a_violation_in_either_order()
     {
-        new HistoryBuilder().Held("a", 0, 10, 1, @as: HeldAs.Reader).Held("b", 2, 12, 2, @as: HeldAs.Writer).SingleViolation().Check.ShouldBe("one holder at a time");
-        new HistoryBuilder().Held("a", 0, 10, 1, @as: HeldAs.Writer).Held("b", 2, 12, 2, @as: HeldAs.Reader).SingleViolation().Check.ShouldBe("one holder at a time");
+        new HistoryBuilder().Held("a", 0, 10, 1, @as: HeldAs.Reader).Held("b", 2, 12, 2, @as: HeldAs.Writer)
+            .SingleViolation().Check.ShouldBe("one holder at a time");
+        new HistoryBuilder().Held("a", 0, 10, 1, @as: HeldAs.Writer).Held("b", 2, 12, 2, @as: HeldAs.Reader)
+            .SingleViolation().Check.ShouldBe("one holder at a time");
     }
 
     [Fact]

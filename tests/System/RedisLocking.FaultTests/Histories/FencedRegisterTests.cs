@@ -34,15 +34,16 @@ public sealed class FencedRegisterTests
 
     [Fact]
     public void Registers_of_different_locks_are_independent() =>
-        new HistoryBuilder().Writes("b", 0, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Accepted, lockName: "other").Check().IsClean.ShouldBeTrue();
+        new HistoryBuilder().Writes("b", 0, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Accepted, lockName: "other")
+            .Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void Rejected_write_by_the_current_holder_is_a_violation()
     {
         var violation = new HistoryBuilder().Held("a", 0, 10, 1).Writes("a", 5, 1, WriteOutcome.Refused).SingleViolation();
 
-        violation.Check.ShouldBe("who holds can write");
-        violation.Message.ShouldBe("a held job with token 1, and its write was refused");
+        violation.Check.ShouldBe("a holder can write");
+        violation.Message.ShouldBe("a held job with token 1, and its write was rejected");
     }
 
     [Fact]

@@ -6,13 +6,13 @@ namespace RedisLocking.FaultTests.Histories;
 /// <param name="IsExclusive">Whether the holder excludes all other holders.</param>
 internal sealed record HeldAs(string DisplayName, int MaxHolders, bool IsExclusive)
 {
-    public static HeldAs Mutex { get; } = new("mutex", 1, true);
+    public static HeldAs Mutex { get; } = new("mutex", MaxHolders: 1, IsExclusive: true);
 
-    public static HeldAs Writer { get; } = new("writer", 1, true);
+    public static HeldAs Writer { get; } = new("writer", MaxHolders: 1, IsExclusive: true);
 
-    public static HeldAs Reader { get; } = new("reader", int.MaxValue, false);
+    public static HeldAs Reader { get; } = new("reader", MaxHolders: int.MaxValue, IsExclusive: false);
 
-    public static HeldAs OnePermitOf(int permits) => new($"one permit of {permits}", permits, false);
+    public static HeldAs OnePermitOf(int permits) => new($"one permit of {permits}", MaxHolders: permits, IsExclusive: false);
 
     public override string ToString() => DisplayName;
 }

@@ -64,6 +64,9 @@ internal sealed class History
         }
     }
 
-    private Lease? ToLease(List<HistoryEvent> attempt) =>
-        attempt.Find(historyEvent => historyEvent is Granted) is Granted granted ? Lease.Create((Requested)attempt[0], granted, attempt, GetExitTime(granted.Process)) : null;
+    private Lease? ToLease(List<HistoryEvent> attempt)
+    {
+        var granted = attempt.OfType<Granted>().FirstOrDefault();
+        return granted is null ? null : Lease.Create((Requested)attempt[0], granted, attempt, GetExitTime(granted.Process));
+    }
 }

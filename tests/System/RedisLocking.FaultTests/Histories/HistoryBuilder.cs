@@ -25,7 +25,7 @@ internal sealed class HistoryBuilder
     /// <summary>Adds an acquired lease, followed only by the specified events. Each function receives the attempt ID.</summary>
     public HistoryBuilder Granted(string process, double from, long token, params Func<int, HistoryEvent>[] then)
     {
-        var attemptId = AddRequest(process, from - 1, "job", null);
+        var attemptId = AddRequest(process, from - 1, "job", @as: null);
         Then(new Granted(Ms(from), process, attemptId, $"{process}/{attemptId}", token));
         foreach (var createEvent in then)
             Then(createEvent(attemptId));
@@ -35,7 +35,7 @@ internal sealed class HistoryBuilder
     /// <summary>Adds a lease whose holder is notified of its loss.</summary>
     public HistoryBuilder Loses(string process, double from, double at, string lockName)
     {
-        var attemptId = AddRequest(process, from - 1, lockName, null);
+        var attemptId = AddRequest(process, from - 1, lockName, @as: null);
         return Then(new Granted(Ms(from), process, attemptId, $"{process}/{attemptId}", attemptId)).Then(new Lost(Ms(at), process, attemptId));
     }
 

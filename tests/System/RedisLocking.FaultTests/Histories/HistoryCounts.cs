@@ -37,7 +37,7 @@ internal sealed record HistoryCounts
     };
 
     public override string ToString() =>
-        $"{Attempts} asks, {Grants} grants, {Rejections} refused, {Unavailable} unavailable, {Losses} lost; " +
+        $"{Attempts} attempts, {Grants} grants, {Rejections} rejected, {Unavailable} unavailable, {Losses} lost; " +
         $"releases: {List(Releases)}; writes: {List(Writes)}; faults: {List(Faults)}; {DocumentedDoubleHolds} documented double holds";
 
     private static string List<T>(IReadOnlyDictionary<T, int> counts) =>

@@ -31,7 +31,7 @@ internal sealed record Requested(TimeSpan At, string Process, int AttemptId, str
     /// <summary>Gets how long the lock remains unavailable after it's acquired, even if it's released. The default is zero.</summary>
     public TimeSpan MinHold { get; init; }
 
-    protected override string Description => $"asked {AttemptId} for {Lock} as {As}, ready to wait {Wait.TotalMilliseconds} ms{MinHoldText}";
+    protected override string Description => $"started attempt {AttemptId} for {Lock} as {As}, timeout {Wait.TotalMilliseconds} ms{MinHoldText}";
 
     private string MinHoldText => MinHold > TimeSpan.Zero ? $", MinHold {MinHold.TotalMilliseconds} ms" : "";
 }
@@ -53,7 +53,7 @@ internal sealed record Granted(TimeSpan At, string Process, int AttemptId, strin
 /// <summary>Records that the lock wasn't acquired within the wait time.</summary>
 internal sealed record Refused(TimeSpan At, string Process, int AttemptId) : AttemptEvent(At, Process, AttemptId)
 {
-    protected override string Description => $"refused {AttemptId}";
+    protected override string Description => $"rejected {AttemptId}";
 }
 
 /// <summary>Records a timeout, an error, or a cancellation. It's unknown whether Redis granted the lock.</summary>

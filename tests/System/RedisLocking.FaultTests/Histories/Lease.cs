@@ -7,7 +7,7 @@ namespace RedisLocking.FaultTests.Histories;
 /// <param name="Request">The request.</param>
 /// <param name="Granted">The acquisition.</param>
 /// <param name="Events">All events of the attempt, in order.</param>
-/// <param name="Until">The end of the interval in which the lease is known to be held. It's never before the start.</param>
+/// <param name="Until">The end of the interval in which the lease is known to be held. It's never before <see cref="From"/>.</param>
 internal sealed record Lease(Requested Request, Granted Granted, IReadOnlyList<HistoryEvent> Events, TimeSpan Until)
 {
     public string Lock => Request.Lock;
@@ -28,17 +28,20 @@ internal sealed record Lease(Requested Request, Granted Granted, IReadOnlyList<H
 
     public static Lease Create(Requested request, Granted granted, IReadOnlyList<HistoryEvent> events, TimeSpan processExitTime)
     {
-        var known = granted.Until;
+        var confirmedUntil = granted.Until;
         var end = processExitTime;
         foreach (var historyEvent in events)
         {
             if (historyEvent is Lost or Releasing && historyEvent.At < end)
                 end = historyEvent.At;
-            var shown = historyEvent switch { StillHeld kept => kept.Until, Releasing releasing => releasing.At, _ => known };
-            known = shown > known ? shown : known;
+
+            if (historyEvent is StillHeld stillHeld && stillHeld.Until > confirmedUntil)
+                confirmedUntil = stillHeld.Until;
+            else if (historyEvent is Releasing && historyEvent.At > confirmedUntil)
+                confirmedUntil = historyEvent.At;
         }
 
-        var until = known < end ? known : end;
+        var until = confirmedUntil < end ? confirmedUntil : end;
         return new Lease(request, granted, events, until < granted.At ? granted.At : until);
     }
 }

@@ -23,11 +23,13 @@ public sealed class MinHoldTests
     [Fact]
     public void MinHold_of_a_reader_excludes_writers_but_not_readers()
     {
-        static HistoryBuilder Next(HeldAs next) => new HistoryBuilder().Held("a", 1, 10, token: 1, @as: HeldAs.Reader, minHold: 100).Held("b", 50, 60, token: 2, @as: next);
+        static HistoryBuilder CreateHistory(HeldAs next) =>
+            new HistoryBuilder().Held("a", 1, 10, token: 1, @as: HeldAs.Reader, minHold: 100).Held("b", 50, 60, token: 2, @as: next);
 
-        Next(HeldAs.Reader).Check().IsClean.ShouldBeTrue();
-        Next(HeldAs.Writer).SingleViolation().Check.ShouldBe("a released lock stays taken for its MinHold");
+        CreateHistory(HeldAs.Reader).Check().IsClean.ShouldBeTrue();
+        CreateHistory(HeldAs.Writer).SingleViolation().Check.ShouldBe("a released lock stays taken for its MinHold");
     }
 
-    private static HistoryBuilder Released(ReleaseOutcome outcome = ReleaseOutcome.Ours) => new HistoryBuilder().Held("a", 1, 10, token: 1, outcome: outcome, minHold: 100);
+    private static HistoryBuilder Released(ReleaseOutcome outcome = ReleaseOutcome.Ours) =>
+        new HistoryBuilder().Held("a", 1, 10, token: 1, outcome: outcome, minHold: 100);
 }

@@ -39,7 +39,7 @@ public sealed class NoStuckLockTests
     public void Rejections_without_a_holder_are_a_violation_only_beyond_the_tolerance()
     {
         Rejections(apart: 29_000).Check().IsClean.ShouldBeTrue();
-        Rejections(apart: 31_000).SingleViolation().Message.ShouldBe("job was refused for more than 30 s without a holder");
+        Rejections(apart: 31_000).SingleViolation().Message.ShouldBe("job was busy for more than 30 s without a holder");
     }
 
     [Fact]
@@ -48,8 +48,11 @@ public sealed class NoStuckLockTests
 
     private static HistoryBuilder Probe() => new HistoryBuilder().Then(new Requested(Ms(0), "a", 1, "probe-1", HeldAs.Mutex, TimeSpan.Zero));
 
-    private static HistoryBuilder LeftAfter(Closed closed) => Probe().Then(new Unavailable(Ms(15), "a", 1)).Then(closed).Then(new Stuck(Ms(9000), "a", "probe-1"));
+    private static HistoryBuilder LeftAfter(Closed closed) =>
+        Probe().Then(new Unavailable(Ms(15), "a", 1)).Then(closed).Then(new Stuck(Ms(9000), "a", "probe-1"));
 
     private static HistoryBuilder Rejections(double apart) =>
-        new HistoryBuilder().Attempt("a", 0, 0, attemptId => new Refused(Ms(1), "a", attemptId)).Attempt("a", apart, 0, attemptId => new Refused(Ms(apart + 1), "a", attemptId));
+        new HistoryBuilder()
+            .Attempt("a", 0, 0, attemptId => new Refused(Ms(1), "a", attemptId))
+            .Attempt("a", apart, 0, attemptId => new Refused(Ms(apart + 1), "a", attemptId));
 }

@@ -11,7 +11,7 @@ public sealed class OrderTests
         var flush = new Fault(Ms(15), "redis", "FLUSHALL", Ms(15));
         var violation = new HistoryBuilder().Held("a", 0, 10, token: 7).Then(flush).Held("b", 20, 30, token: 1).SingleViolation();
 
-        violation.Check.ShouldBe("tokens rise in grant order");
+        violation.Check.ShouldBe("tokens increase in acquisition order");
         violation.Message.ShouldBe("job was granted with token 1 after it had been granted with 7");
         violation.Excerpt.Count.ShouldBe(5);
         violation.Excerpt.ShouldContain(flush);
@@ -19,7 +19,8 @@ public sealed class OrderTests
 
     [Fact]
     public void Waiter_that_acquires_after_a_release_must_have_a_greater_token() =>
-        new HistoryBuilder().Held("a", 0, 10, token: 7).Held("b", 11, 30, token: 6, requestedAt: -5).SingleViolation().Check.ShouldBe("tokens rise in grant order");
+        new HistoryBuilder().Held("a", 0, 10, token: 7).Held("b", 11, 30, token: 6, requestedAt: -5)
+            .SingleViolation().Check.ShouldBe("tokens increase in acquisition order");
 
     [Fact]
     public void In_a_fault_window_only_request_order_constrains_tokens()
@@ -32,7 +33,8 @@ public sealed class OrderTests
 
     [Fact]
     public void Concurrent_readers_can_receive_tokens_in_any_order() =>
-        new HistoryBuilder().Held("a", 3, 10, 2, requestedAt: 0, @as: HeldAs.Reader).Held("b", 4, 12, 1, requestedAt: 0, @as: HeldAs.Reader).Check().IsClean.ShouldBeTrue();
+        new HistoryBuilder().Held("a", 3, 10, 2, requestedAt: 0, @as: HeldAs.Reader).Held("b", 4, 12, 1, requestedAt: 0, @as: HeldAs.Reader)
+            .Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void Writer_must_have_a_greater_token_than_all_previous_readers() =>

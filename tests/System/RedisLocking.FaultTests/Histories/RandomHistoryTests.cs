@@ -35,7 +35,7 @@ public sealed class RandomHistoryTests
         Replace(
             events,
             events.OfType<Granted>().ElementAt(random.Next(1, Leases)),
-            granted => granted with { Token = 0 })).ShouldContain("tokens rise in grant order");
+            granted => granted with { Token = 0 })).ShouldContain("tokens increase in acquisition order");
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -15,7 +15,7 @@ public sealed class VerdictTests
             .Writes("a", 5, 1, WriteOutcome.Accepted)
             .Then(new Fault(Ms(3), "redis", "SIGKILL", Ms(3)))
             .Check().ToString().ShouldBe(
-                "5 asks, 3 grants, 1 refused, 1 unavailable, 1 lost; releases: 1 Ours, 1 Unknown; writes: 1 Accepted; " +
+                "5 attempts, 3 grants, 1 rejected, 1 unavailable, 1 lost; releases: 1 Ours, 1 Unknown; writes: 1 Accepted; " +
                 "faults: 1 SIGKILL; 0 documented double holds");
 
     [Fact]
@@ -24,8 +24,8 @@ public sealed class VerdictTests
         var lines = new HistoryBuilder().Held("a", 0, 10, token: 1).Held("b", 9, 20, token: 2).Then(new Fault(Ms(8), "redis", "failover", Ms(12)))
             .SingleViolation().ToString().Split(Environment.NewLine);
 
-        lines[0].ShouldBe("one holder at a time: a and b held job at once, and no fault explains it");
-        lines[1].ShouldBe("        -1.000 ms  a: asked 1 for job as mutex, ready to wait 1000 ms");
+        lines[0].ShouldBe("one holder at a time: a and b held job concurrently, and no fault explains it");
+        lines[1].ShouldBe("        -1.000 ms  a: started attempt 1 for job as mutex, timeout 1000 ms");
         lines.ShouldContain("         8.000 ms  redis: fault failover, until 12.000 ms");
         lines[^1].ShouldBe("        21.000 ms  b: released 2: Ours");
     }
@@ -39,8 +39,11 @@ public sealed class VerdictTests
     {
         Should.Throw<InvalidDataException>(() => new HistoryBuilder().Then(new Refused(Ms(1), "a", 1)).Check());
         Should.Throw<InvalidDataException>(() => new HistoryBuilder().Attempt("a", 0, 0, attemptId => new StillHeld(Ms(1), "a", attemptId)).Check());
-        Should.Throw<InvalidDataException>(
-            () => new HistoryBuilder().Attempt("a", 0, 0, attemptId => new Refused(Ms(1), "a", attemptId), attemptId => new Refused(Ms(2), "a", attemptId)).Check());
-        Should.Throw<InvalidDataException>(() => new HistoryBuilder().Attempt("a", 0, 0, attemptId => new Requested(Ms(1), "a", attemptId, "job", HeldAs.Mutex, Ms(0))).Check());
+        Should.Throw<InvalidDataException>(() => new HistoryBuilder()
+            .Attempt("a", 0, 0, attemptId => new Refused(Ms(1), "a", attemptId), attemptId => new Refused(Ms(2), "a", attemptId))
+            .Check());
+        Should.Throw<InvalidDataException>(() => new HistoryBuilder()
+            .Attempt("a", 0, 0, attemptId => new Requested(Ms(1), "a", attemptId, "job", HeldAs.Mutex, Ms(0)))
+            .Check());
     }
 }

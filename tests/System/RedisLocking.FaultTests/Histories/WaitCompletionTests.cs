@@ -16,14 +16,14 @@ public sealed class WaitCompletionTests
         var violation = new HistoryBuilder().Attempt("a", 0, 100).Held("b", 500, 510, token: 1).SingleViolation(ShortTolerance);
 
         violation.Check.ShouldBe("every wait ends");
-        violation.Message.ShouldBe("ask 1 of a has not ended 0.5 s after it was sent");
+        violation.Message.ShouldBe("attempt 1 of a was still pending 0.5 s after it was sent");
         violation.Excerpt.ShouldHaveSingleItem().ShouldBeOfType<Requested>();
     }
 
     [Fact]
     public void Wait_that_completes_much_too_late_is_a_violation() =>
         new HistoryBuilder().Attempt("a", 0, 100, attemptId => new Refused(Ms(500), "a", attemptId))
-            .SingleViolation(ShortTolerance).Message.ShouldBe("ask 1 of a ended 0.5 s after it was sent");
+            .SingleViolation(ShortTolerance).Message.ShouldBe("attempt 1 of a completed 0.5 s after it was sent");
 
     [Fact]
     public void Wait_that_is_still_within_its_timeout_at_the_end_of_the_history_is_not_a_violation() =>
@@ -35,14 +35,17 @@ public sealed class WaitCompletionTests
 
     [Fact]
     public void Crashed_process_is_reported_with_its_pending_attempt() =>
-        new HistoryBuilder().Attempt("a", 0, 100).Then(new Failed(Ms(50), "a", "it crashed")).SingleViolation(ShortTolerance).Excerpt[0].ShouldBeOfType<Requested>();
+        new HistoryBuilder().Attempt("a", 0, 100).Then(new Failed(Ms(50), "a", "it crashed"))
+            .SingleViolation(ShortTolerance).Excerpt[0].ShouldBeOfType<Requested>();
 
     [Fact]
     public void Time_during_which_a_process_was_paused_is_not_counted()
     {
         var stopped = new Fault(Ms(50), "a", "SIGSTOP", Ms(450)) { StallsProcess = true };
 
-        new HistoryBuilder().Attempt("a", 0, 100, attemptId => new Refused(Ms(500), "a", attemptId)).Then(stopped).Check(ShortTolerance).IsClean.ShouldBeTrue();
-        new HistoryBuilder().Attempt("a", 0, 100, attemptId => new Refused(Ms(520), "a", attemptId)).Then(stopped).Check(ShortTolerance).IsClean.ShouldBeFalse();
+        new HistoryBuilder().Attempt("a", 0, 100, attemptId => new Refused(Ms(500), "a", attemptId)).Then(stopped)
+            .Check(ShortTolerance).IsClean.ShouldBeTrue();
+        new HistoryBuilder().Attempt("a", 0, 100, attemptId => new Refused(Ms(520), "a", attemptId)).Then(stopped)
+            .Check(ShortTolerance).IsClean.ShouldBeFalse();
     }
 }

@@ -32,10 +32,14 @@ public sealed class LostFromReplyTests
         var lease = (await acquiring)!;
         var granted = Clock.Now;
         var other = run.TryAcquireAsync("b", b, SeededRun.LongWait);
-        for (TimeSpan? heldByTheOther = null; heldByTheOther is null || Clock.Now < heldByTheOther + TimeSpan.FromMilliseconds(300);)
+
+        // Keep checking the first lease until the other caller has held the lock for 300 ms.
+        TimeSpan? otherAcquiredAt = null;
+        while (otherAcquiredAt is null || Clock.Now < otherAcquiredAt + TimeSpan.FromMilliseconds(300))
         {
             await Task.Delay(10);
-            heldByTheOther ??= other.IsCompleted ? Clock.Now : null;
+            if (other.IsCompleted)
+                otherAcquiredAt ??= Clock.Now;
             run.CheckLease(lease, createIsHeld(granted));
         }
 

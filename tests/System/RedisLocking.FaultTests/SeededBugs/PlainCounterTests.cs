@@ -16,7 +16,7 @@ public sealed class PlainCounterTests(ITestOutputHelper output)
         var report = await RunAsync("plain counter", () => SingleServer.InMemoryAsync(bug));
 
         bug.HasRewritten.ShouldBeTrue();
-        report.Verdict.Violations.Select(violation => violation.Check).ShouldContain("tokens rise in grant order");
+        report.Verdict.Violations.Select(violation => violation.Check).ShouldContain("tokens increase in acquisition order");
     }
 
     [Fact]

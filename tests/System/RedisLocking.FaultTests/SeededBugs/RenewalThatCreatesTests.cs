@@ -28,7 +28,8 @@ public sealed class RenewalThatCreatesTests
         var first = (await run.TryAcquireAsync("a", a, TimeSpan.Zero))!;
         await run.DeleteAsync();
         var second = (await run.TryAcquireAsync("b", b, TimeSpan.Zero))!;
-        for (var started = Clock.Now; Clock.Now < started + (Ttl * 3);)
+        var started = Clock.Now;
+        while (Clock.Now < started + (Ttl * 3))
         {
             await Task.Delay(10);
             run.CheckLease(first);

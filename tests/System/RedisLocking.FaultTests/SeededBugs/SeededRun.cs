@@ -71,7 +71,8 @@ internal sealed class SeededRun : IAsyncDisposable
     public void CheckLease(ILockLease lease, Func<ILockLease, bool>? isHeld = null)
     {
         var at = Clock.Now;
-        if ((isHeld ?? IsHeld)(lease))
+        isHeld ??= IsHeld;
+        if (isHeld(lease))
             _events.Add(new StillHeld(at, _attempts[lease].Process, _attempts[lease].AttemptId));
     }
 
@@ -102,9 +103,16 @@ internal sealed class SeededRun : IAsyncDisposable
             await lease.DisposeAsync();
         if (_bug is not null)
             _bug.HasRewritten.ShouldBeTrue();
-        IReadOnlyList<string> keys = expectNoKeys ? [.. (await Server.CliAsync("KEYS", "*")).Texts.Select(key => key!)] : [];
-        return HistoryChecker.Check(_events, new CampaignRules { Windows = _windows, KeysAtEnd = keys })
-            .Violations.Select(violation => violation.Check).Distinct();
+
+        IReadOnlyList<string> keys = [];
+        if (expectNoKeys)
+        {
+            var reply = await Server.CliAsync("KEYS", "*");
+            keys = [.. reply.Texts.Select(key => key!)];
+        }
+
+        var verdict = HistoryChecker.Check(_events, new CampaignRules { Windows = _windows, KeysAtEnd = keys });
+        return verdict.Violations.Select(violation => violation.Check).Distinct();
     }
 
     public async ValueTask DisposeAsync()

@@ -17,7 +17,8 @@ internal sealed record Mark(Lane Lane, MarkStyle Style, TimeSpan From, TimeSpan 
     public static IReadOnlyList<Mark> FromHistory(History history)
     {
         var leases = history.Leases.ToDictionary(lease => lease.Request);
-        return [.. history.Attempts.SelectMany(attempt => FromAttempt(attempt, leases.GetValueOrDefault((Requested)attempt[0]), history)).OrderBy(mark => mark.From)];
+        var marks = history.Attempts.SelectMany(attempt => FromAttempt(attempt, leases.GetValueOrDefault((Requested)attempt[0]), history));
+        return [.. marks.OrderBy(mark => mark.From)];
     }
 
     private static IEnumerable<Mark> FromAttempt(IReadOnlyList<HistoryEvent> attempt, Lease? lease, History history)
@@ -25,8 +26,9 @@ internal sealed record Mark(Lane Lane, MarkStyle Style, TimeSpan From, TimeSpan 
         var request = (Requested)attempt[0];
         var lane = new Lane(request.Process, request.Lock);
         var result = attempt.FirstOrDefault(historyEvent => historyEvent is Granted or Refused or Unavailable);
-        var ended = history.GetExitTime(request.Process);
-        var end = result?.At ?? (ended < history.End ? ended : history.End);
+        var exitTime = history.GetExitTime(request.Process);
+        var observedUntil = exitTime < history.End ? exitTime : history.End;
+        var end = result?.At ?? observedUntil;
         yield return new Mark(lane, result is Granted ? MarkStyle.Wait : MarkStyle.FailedWait, request.At, end, attempt);
         if (lease is not null)
             yield return new Mark(lane, lease.As.IsExclusive ? MarkStyle.HeldExclusively : MarkStyle.HeldShared, lease.From, lease.Until, attempt);

@@ -8,8 +8,18 @@ namespace RedisLocking.FaultTests.Timelines;
 /// <summary>Lays out the SVG elements of a timeline.</summary>
 internal sealed class Picture
 {
-    private const double Width = 1400, Left = 260, Right = 20, Top = 84, LaneHeight = 26, Bar = 14, MinWidth = 1.5;
-    private const int MaxTextLength = 40, MaxTitleLength = 120;
+    // Dimensions in pixels.
+    private const double Width = 1400;
+    private const double Left = 260;
+    private const double Right = 20;
+    private const double Top = 84;
+    private const double LaneHeight = 26;
+    private const double Bar = 14;
+    private const double MinWidth = 1.5;
+
+    private const int MaxTextLength = 40;
+    private const int MaxTitleLength = 120;
+    private const int AxisIntervals = 5;
 
     private static readonly XNamespace Svg = "http://www.w3.org/2000/svg";
 
@@ -23,7 +33,9 @@ internal sealed class Picture
     {
         _history = history;
         _lanes = lanes.Index().ToDictionary(lane => lane.Item, lane => lane.Index);
-        _lanesOfLeases = history.Leases.ToDictionary(lease => (lease.Request.Process, lease.Request.AttemptId), lease => new Lane(lease.Request.Process, lease.Lock));
+        _lanesOfLeases = history.Leases.ToDictionary(
+            lease => (lease.Request.Process, lease.Request.AttemptId),
+            lease => new Lane(lease.Request.Process, lease.Lock));
         _begin = history.Events is [var first, ..] ? first.At : TimeSpan.Zero;
         var length = (history.End - _begin).TotalMilliseconds;
         _scale = length > 0 ? (Width - Left - Right) / length : 0;
@@ -45,7 +57,7 @@ internal sealed class Picture
             _lanes.Select(lane => Text(10, Y(lane.Value) + 12, $"{Truncate(lane.Key.Process)}  {Truncate(lane.Key.Lock)}")),
             marks.Select(Draw),
             _history.Events.OfType<Lost>().Take(Timeline.MaxMarks).Select(LossMark),
-            Enumerable.Range(0, 6).Select(Tick),
+            Enumerable.Range(0, AxisIntervals + 1).Select(Tick),
             omitted > 0 ? Text(10, Bottom + 40, $"{omitted} waits and holds are left out") : null);
 
     private static XElement Legend(MarkStyle style, int index) =>
@@ -85,12 +97,14 @@ internal sealed class Picture
         var isWait = mark.Style == MarkStyle.Wait || mark.Style == MarkStyle.FailedWait;
         var height = isWait ? Bar / 3 : Bar;
         var y = Y(_lanes[mark.Lane]) + ((Bar - height) / 2);
-        return Rect(mark.Style.Class, mark.Style.Color, X(mark.From), y, GetWidth(mark.From, mark.Until), height, Hint(mark.Events));
+        var width = GetWidth(mark.From, mark.Until);
+        return Rect(mark.Style.Class, mark.Style.Color, X(mark.From), y, width, height, Hint(mark.Events));
     }
 
     private XElement FaultBand(Fault fault)
     {
-        var band = Rect(MarkStyle.Fault.Class, MarkStyle.Fault.Color, X(fault.At), Top - 18, GetWidth(fault.At, fault.Until), Bottom - Top + 18, fault.ToString());
+        var width = GetWidth(fault.At, fault.Until);
+        var band = Rect(MarkStyle.Fault.Class, MarkStyle.Fault.Color, X(fault.At), Top - 18, width, Bottom - Top + 18, fault.ToString());
         band.Add(new XAttribute("fill-opacity", "0.3"));
         return band;
     }
@@ -100,9 +114,9 @@ internal sealed class Picture
             ? Rect(MarkStyle.Lost.Class, MarkStyle.Lost.Color, X(lost.At), Y(index) - 2, 3, Bar + 4, lost.ToString())
             : null;
 
-    private XElement Tick(int fifth)
+    private XElement Tick(int index)
     {
-        var at = (_history.End - _begin) * (fifth / 5.0);
+        var at = (_history.End - _begin) * (index / (double)AxisIntervals);
         return Text(X(_begin + at), Bottom + 20, FormattableString.Invariant($"{at.TotalMilliseconds:0.###} ms"));
     }
 

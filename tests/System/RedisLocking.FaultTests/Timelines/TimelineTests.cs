@@ -67,7 +67,11 @@ public sealed class TimelineTests
     [Fact]
     public void Timeline_marks_losses_and_failed_waits()
     {
-        var picture = Draw(new HistoryBuilder().Granted("a", 0, 1, attemptId => new Lost(Ms(5), "a", attemptId)).Attempt("b", 0, 3, attemptId => new Refused(Ms(3), "b", attemptId)).Events);
+        var history = new HistoryBuilder()
+            .Granted("a", 0, 1, attemptId => new Lost(Ms(5), "a", attemptId))
+            .Attempt("b", 0, 3, attemptId => new Refused(Ms(3), "b", attemptId));
+
+        var picture = Draw(history.Events);
 
         Rects(picture, "lost").Count.ShouldBe(1);
         Rects(picture, "in-vain").Count.ShouldBe(1);
@@ -88,12 +92,14 @@ public sealed class TimelineTests
     }
 
     [Fact]
-    public void Timeline_can_show_a_history_of_zero_duration() => Rects(Draw([new Fault(Ms(5), "redis", "FLUSHALL", Ms(5))]), "fault").Count.ShouldBe(1);
+    public void Timeline_can_show_a_history_of_zero_duration() =>
+        Rects(Draw([new Fault(Ms(5), "redis", "FLUSHALL", Ms(5))]), "fault").Count.ShouldBe(1);
 
     private static XElement Draw(IEnumerable<HistoryEvent> events) => XElement.Parse(Timeline.Draw("A title", events));
 
     private static List<XElement> Rects(XElement picture, string kind) =>
         [.. picture.Elements(Svg + "rect").Where(rect => (string?)rect.Attribute("class") == kind)];
 
-    private static double Number(XElement element, string attribute) => double.Parse((string)element.Attribute(attribute)!, CultureInfo.InvariantCulture);
+    private static double Number(XElement element, string attribute) =>
+        double.Parse((string)element.Attribute(attribute)!, CultureInfo.InvariantCulture);
 }

@@ -204,7 +204,9 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         while (names.Count < 3)
         {
             var name = NewName();
-            names.TryAdd(await Cluster.GetPrimaryAsync(await Cluster.GetSlotAsync(name)), name);
+            var slot = await Cluster.GetSlotAsync(name);
+            var primary = await Cluster.GetPrimaryAsync(slot);
+            names.TryAdd(primary, name);
         }
 
         return [.. names.Values];

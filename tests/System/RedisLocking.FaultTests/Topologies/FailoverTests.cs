@@ -120,7 +120,11 @@ public sealed class FailoverTests
     {
         ILockLease? lease = null;
         await Eventually.BecomesTrueAsync(
-            async () => (lease = await NullIfUnavailableAsync(() => locks.Mutex(name).TryAcquireAsync(LongWait).AsTask())) is not null,
+            async () =>
+            {
+                lease = await NullIfUnavailableAsync(() => locks.Mutex(name).TryAcquireAsync(LongWait).AsTask());
+                return lease is not null;
+            },
             "the lock is granted",
             LongWait);
         return lease!;
@@ -137,7 +141,9 @@ public sealed class FailoverTests
         for (var number = 0; ; number++)
         {
             var name = $"probe-{number}";
-            if (await cluster.GetPrimaryAsync(await cluster.GetSlotAsync(name)) == node)
+            var slot = await cluster.GetSlotAsync(name);
+            var primary = await cluster.GetPrimaryAsync(slot);
+            if (primary == node)
                 return name;
         }
     }

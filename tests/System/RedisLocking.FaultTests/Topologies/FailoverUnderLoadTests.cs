@@ -30,7 +30,8 @@ public sealed class FailoverUnderLoadTests(ITestOutputHelper output)
         else
             await redis.Sentinels[0].CliAsync("SENTINEL", "FAILOVER", RedisWithSentinels.ServiceName);
         var (promoted, promotedAt) = await promoting.WithTestTimeout();
-        var first = Stopwatch.GetElapsedTime(promotedAt, await FirstGrantAsync(promoted).WaitAsync(MaxRecoveryTime));
+        var firstGrantAt = await FirstGrantAsync(promoted).WaitAsync(MaxRecoveryTime);
+        var first = Stopwatch.GetElapsedTime(promotedAt, firstGrantAt);
 
         var before = clients.Grants;
         await Eventually.BecomesTrueAsync(() => clients.Grants > before + 50, "locks continue to be granted");

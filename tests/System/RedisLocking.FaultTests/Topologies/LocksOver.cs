@@ -158,7 +158,9 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
             await lease.DisposeAsync();
     }
 
-    protected static Task<ILockLease?> TryAcquireAsync(IDistributedLock distributedLock) => SeparateAsyncFlow.RunAsync(() => distributedLock.TryAcquireAsync(TimeSpan.Zero).AsTask());
+    protected static Task<ILockLease?> TryAcquireAsync(IDistributedLock distributedLock) =>
+        SeparateAsyncFlow.RunAsync(() => distributedLock.TryAcquireAsync(TimeSpan.Zero).AsTask());
 
-    protected static Task<ILockLease> WaitAsync(IDistributedLock distributedLock) => SeparateAsyncFlow.RunAsync(() => distributedLock.AcquireAsync(LongWait).AsTask());
+    protected static Task<ILockLease> WaitAsync(IDistributedLock distributedLock) =>
+        SeparateAsyncFlow.RunAsync(() => distributedLock.AcquireAsync(LongWait).AsTask());
 }

@@ -14,13 +14,15 @@ internal sealed class LoopingClients : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _gate = new();
     private readonly Dictionary<string, List<FencingToken>> _tokens = [];
-    private int _grants;
     private readonly Task _running;
+    private int _grants;
 
     public LoopingClients(IReadOnlyList<RedisLockProvider> providers, IReadOnlyList<string> names)
     {
         foreach (var name in names)
             _tokens.Add(name, []);
+
+        // The loop without a name uses a new, uncontended lock in each iteration.
         _running = Task.WhenAll(providers.SelectMany(locks => names.Append(null).Select(name => Task.Run(() => LoopAsync(locks, name)))));
     }
 
@@ -61,7 +63,8 @@ internal sealed class LoopingClients : IAsyncDisposable
         {
             try
             {
-                if (await locks.Mutex(name ?? $"{Guid.NewGuid()}").TryAcquireAsync(Wait) is not { } lease)
+                var lease = await locks.Mutex(name ?? $"{Guid.NewGuid()}").TryAcquireAsync(Wait);
+                if (lease is null)
                     continue;
                 lock (_gate)
                 {

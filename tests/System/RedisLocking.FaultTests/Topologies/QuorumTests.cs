@@ -31,8 +31,9 @@ public sealed class QuorumTests(ITestOutputHelper output)
                 .WaitAsync(TimeSpan.FromMinutes(10));
 
             await done.CancelAsync();
-            output.WriteLine($"{granted} grants, {await faults} times two servers were down");
-            (await faults).ShouldBePositive();
+            var faultCount = await faults;
+            output.WriteLine($"{granted} grants, {faultCount} times two servers were down");
+            faultCount.ShouldBePositive();
 
             async Task AcquireRepeatedlyAsync(RedisQuorumLockProvider locks, string name)
             {
@@ -70,10 +71,12 @@ public sealed class QuorumTests(ITestOutputHelper output)
     private static async Task<int> InjectFaultsAsync(RedisServer[] servers, CancellationToken done)
     {
         var random = new Random(9);
-        var times = 0;
-        for (; !done.IsCancellationRequested; times++)
+        var outages = 0;
+        while (!done.IsCancellationRequested)
         {
-            random.Shuffle(servers = [.. servers]);
+            // Shuffle a copy, because the caller also uses the array.
+            servers = [.. servers];
+            random.Shuffle(servers);
             var killed = servers[0];
             var other = servers[1];
             var otherIsStopped = random.Next(2) == 0;
@@ -89,11 +92,15 @@ public sealed class QuorumTests(ITestOutputHelper output)
             else
                 await other.RestartAsync();
             foreach (var server in servers[..2])
+            {
                 await Eventually.BecomesTrueAsync(
                     async () => done.IsCancellationRequested || (await server.CliAsync("EXISTS", "locks:token:member")).Number == 1,
-                    "it is a member again");
+                    "the server has rejoined the quorum");
+            }
+
+            outages++;
         }
 
-        return times;
+        return outages;
     }
 }

@@ -51,7 +51,8 @@ public sealed class SentinelFailoverTests
         await (await locks.Mutex("connects").AcquireAsync(LongWait)).ReleaseAsync();
         ILockLease lease = null!;
 
-        await redis.FailoverAsync(async () => lease = await locks.Mutex("forgotten", new LeaseOptions { Ttl = TimeSpan.FromSeconds(20) }).AcquireAsync(LongWait));
+        await redis.FailoverAsync(
+            async () => lease = await locks.Mutex("forgotten", new LeaseOptions { Ttl = TimeSpan.FromSeconds(20) }).AcquireAsync(LongWait));
 
         await using var next = await SeparateAsyncFlow.RunAsync(() => other.Mutex("forgotten").AcquireAsync(LongWait).AsTask());
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);

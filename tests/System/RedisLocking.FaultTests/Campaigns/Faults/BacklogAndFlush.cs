@@ -45,11 +45,13 @@ internal sealed class BacklogAndFlush : CampaignFault
     {
         await using var connection = await server.ConnectAsync();
         var readings = new List<CounterRead>();
-        foreach (var key in (await connection.SendAsync("KEYS", "locks:token*")).Texts.Where(key => key is "locks:token" or [.., '}']))
+        var keys = await connection.SendAsync("KEYS", "locks:token*");
+        foreach (var key in keys.Texts.Where(key => key is "locks:token" or [.., '}']))
         {
-            var counter = Number((await connection.SendAsync("GET", key!)).Text);
-            var time = (await connection.SendAsync("TIME")).Items;
-            var lead = TimeSpan.FromMicroseconds(counter - (Number(time[0].Text) * 1_000_000) - Number(time[1].Text));
+            var counter = await connection.SendAsync("GET", key!);
+            var time = await connection.SendAsync("TIME");
+            var serverMicroseconds = (Number(time.Items[0].Text) * 1_000_000) + Number(time.Items[1].Text);
+            var lead = TimeSpan.FromMicroseconds(Number(counter.Text) - serverMicroseconds);
             readings.Add(new CounterRead(Clock.Now, server.Endpoint, key!, lead));
         }
 

@@ -38,6 +38,9 @@ internal sealed class BadApplicationCode : ProbedFault
         await worker.SendAsync($"plug {parts}");
         await KeepLeasesAsync(worker);
         await worker.SendAsync(_command(random));
-        await (_isPartitioned ? PartitionAsync(worker, length) : Task.Delay(length));
+        if (_isPartitioned)
+            await PartitionAsync(worker, length);
+        else
+            await Task.Delay(length);
     }
 }

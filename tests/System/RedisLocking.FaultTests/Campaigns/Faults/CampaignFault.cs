@@ -28,5 +28,6 @@ internal abstract class CampaignFault
     public abstract Task<string> InjectAsync(CampaignEnvironment environment, Random random);
 
     /// <summary>Returns a random duration in the specified range of milliseconds.</summary>
-    protected static TimeSpan RandomDuration(Random random, int minMilliseconds, int maxMilliseconds) => TimeSpan.FromMilliseconds(random.Next(minMilliseconds, maxMilliseconds));
+    protected static TimeSpan RandomDuration(Random random, int minMilliseconds, int maxMilliseconds) =>
+        TimeSpan.FromMilliseconds(random.Next(minMilliseconds, maxMilliseconds));
 }

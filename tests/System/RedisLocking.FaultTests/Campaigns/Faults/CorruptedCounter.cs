@@ -16,16 +16,25 @@ internal sealed class CorruptedCounter : CampaignFault
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
         var length = RandomDuration(random, 100, 600);
-        var counters = (await environment.Servers.KeysAsync()).Where(key => key.StartsWith("locks:token", StringComparison.Ordinal)).ToList();
+        var keys = await environment.Servers.KeysAsync();
+        var counters = keys.Where(key => key.StartsWith("locks:token", StringComparison.Ordinal)).ToList();
         if (_isGarbage)
         {
             foreach (var counter in counters)
-                await (await environment.Servers.GetPrimaryAsync(counter)).CliAsync("SET", counter, "not a number");
+            {
+                var primary = await environment.Servers.GetPrimaryAsync(counter);
+                await primary.CliAsync("SET", counter, "not a number");
+            }
+
             await Task.Delay(length);
         }
 
         foreach (var counter in counters)
-            await (await environment.Servers.GetPrimaryAsync(counter)).CliAsync("DEL", counter);
+        {
+            var primary = await environment.Servers.GetPrimaryAsync(counter);
+            await primary.CliAsync("DEL", counter);
+        }
+
         return "redis";
     }
 }

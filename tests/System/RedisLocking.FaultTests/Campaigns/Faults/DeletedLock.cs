@@ -9,8 +9,10 @@ internal sealed class DeletedLock : CampaignFault
 
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var key = $"locks:{{{CampaignEnvironment.LockNames[random.Next(CampaignEnvironment.LockNames.Length)]}}}";
-        await SessionLeases.DeleteUnlessHeldAsync(await environment.Servers.GetPrimaryAsync(key), key);
+        var name = CampaignEnvironment.LockNames[random.Next(CampaignEnvironment.LockNames.Length)];
+        var key = $"locks:{{{name}}}";
+        var primary = await environment.Servers.GetPrimaryAsync(key);
+        await SessionLeases.DeleteUnlessHeldAsync(primary, key);
         return key;
     }
 }

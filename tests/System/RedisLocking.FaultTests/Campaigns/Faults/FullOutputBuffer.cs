@@ -35,11 +35,14 @@ internal sealed class FullOutputBuffer : CampaignFault
         await using var connection = await server.ConnectAsync();
         await connection.SendAsync("CONFIG", "SET", "client-output-buffer-limit", "pubsub 512kb 512kb 1");
         var channels = (await connection.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Texts;
-        var closed = false;
-        for (var sent = 0; !closed && sent < MaxMessages; sent++)
+        var hasLostSubscriber = false;
+        for (var sent = 0; !hasLostSubscriber && sent < MaxMessages; sent++)
         {
             foreach (var channel in channels)
-                closed |= (await connection.SendAsync("PUBLISH", channel!, Message)).Number == 0;
+            {
+                var receivers = await connection.SendAsync("PUBLISH", channel!, Message);
+                hasLostSubscriber |= receivers.Number == 0;
+            }
         }
 
         await connection.SendAsync("CONFIG", "SET", "client-output-buffer-limit", "pubsub 32mb 8mb 60");

@@ -5,5 +5,6 @@ internal sealed class KilledWorker : CampaignFault
 {
     public override string Name => "killed worker";
 
-    public override Task<string> InjectAsync(CampaignEnvironment environment, Random random) => environment.ReplaceAsync(random.Next(environment.Workers.Count));
+    public override Task<string> InjectAsync(CampaignEnvironment environment, Random random) =>
+        environment.ReplaceAsync(random.Next(environment.Workers.Count));
 }

@@ -10,11 +10,16 @@ internal sealed class LatePacketsAfterCut : ProbedFault
     protected override async Task InjectIntoAsync(CampaignWorker worker, Random random)
     {
         var connections = GetConnections(worker, random);
-        connections.ForEach(connection => connection.HoldRequests());
+        foreach (var connection in connections)
+            connection.HoldRequests();
+
         await Task.Delay(RandomDuration(random, 100, 700));
-        connections.ForEach(connection => connection.CutClient());
+        foreach (var connection in connections)
+            connection.CutClient();
+
         await Task.Delay(RandomDuration(random, 200, 2500));
-        connections.ForEach(connection => connection.PassRequests());
+        foreach (var connection in connections)
+            connection.PassRequests();
     }
 }
 
@@ -40,10 +45,17 @@ internal sealed class LatePacketsOnOneConnection : ProbedFault
         worker.Access.DelayReplies(Delay);
         foreach (var round in Enumerable.Range(first, Rounds))
         {
-            var late = networks.Select(network => network.OpenConnections()).Where(open => open.Count > 0).Select(open => open[round % open.Count]).ToList();
-            late.ForEach(connection => connection.HoldRequests());
+            var delayedConnections = networks
+                .Select(network => network.OpenConnections())
+                .Where(open => open.Count > 0)
+                .Select(open => open[round % open.Count])
+                .ToList();
+            foreach (var connection in delayedConnections)
+                connection.HoldRequests();
+
             await Task.Delay(RandomDuration(random, 300, 1100));
-            late.ForEach(connection => connection.PassRequests());
+            foreach (var connection in delayedConnections)
+                connection.PassRequests();
         }
 
         worker.Access.DelayReplies(TimeSpan.Zero);

@@ -27,7 +27,8 @@ internal sealed class PausedWorker : CampaignFault
     {
         var worker = environment.Workers[random.Next(environment.Workers.Count)];
         var length = RandomDuration(random, 200, 3000);
-        for (var started = Clock.Now; !_isReady(worker) && Clock.Now - started < ReadyTimeout;)
+        var started = Clock.Now;
+        while (!_isReady(worker) && Clock.Now - started < ReadyTimeout)
             await Task.Delay(1);
         worker.Pause();
         await Task.Delay(length);

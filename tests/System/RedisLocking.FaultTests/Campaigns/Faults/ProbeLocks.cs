@@ -15,11 +15,13 @@ internal static class ProbeLocks
     /// <summary>Waits until the worker's calls for these locks have completed and none of the locks remain in Redis. Records a failure on timeout.</summary>
     public static async Task FindStuckAsync(CampaignEnvironment environment, CampaignWorker worker, string prefix)
     {
-        for (var started = Clock.Now; !worker.HasExited;)
+        var started = Clock.Now;
+        while (!worker.HasExited)
         {
             await Task.Delay(PollInterval);
             var haveCompleted = worker.HasProbed(prefix);
-            var left = (await environment.Servers.LockNamesAsync()).Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).ToList();
+            var names = await environment.Servers.LockNamesAsync();
+            var left = names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).ToList();
             if (haveCompleted && left.Count == 0)
                 return;
             if (Clock.Now - started < SweepTimeout)
@@ -27,7 +29,8 @@ internal static class ProbeLocks
 
             if (!haveCompleted)
                 worker.Record(new Failed(Clock.Now, worker.Name, $"a call for a lock {prefix}* hangs"));
-            left.ForEach(name => worker.Record(new Stuck(Clock.Now, worker.Name, name)));
+            foreach (var name in left)
+                worker.Record(new Stuck(Clock.Now, worker.Name, name));
             return;
         }
     }

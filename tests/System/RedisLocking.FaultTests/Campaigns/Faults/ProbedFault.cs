@@ -20,12 +20,12 @@ internal abstract class ProbedFault : CampaignFault
         var prefix = ProbeLocks.NewPrefix(random);
 
         // Skip probes on topologies without proxies. They have replicas, so a failover can lose a release and leave the lock held for its TTL.
-        var probes = worker.Access.Networks.Count > 0;
-        if (probes)
+        var usesProbes = worker.Access.Networks.Count > 0;
+        if (usesProbes)
             await worker.SendAsync($"probe {prefix}");
         await InjectIntoAsync(worker, random);
         await worker.SendAsync("heal");
-        if (probes)
+        if (usesProbes)
             await ProbeLocks.FindStuckAsync(environment, worker, prefix);
         return worker.Name;
     }
@@ -54,6 +54,9 @@ internal abstract class ProbedFault : CampaignFault
     }
 
     /// <summary>Returns the worker's open connections. For a quorum, returns the connections to either a minority or all of the servers.</summary>
-    protected static List<OpenConnection> GetConnections(CampaignWorker worker, Random random) =>
-        [.. (random.Next(2) == 0 ? worker.Access.Networks : worker.Access.PickMinority(random)).SelectMany(network => network.OpenConnections())];
+    protected static List<OpenConnection> GetConnections(CampaignWorker worker, Random random)
+    {
+        var networks = random.Next(2) == 0 ? worker.Access.Networks : worker.Access.PickMinority(random);
+        return [.. networks.SelectMany(network => network.OpenConnections())];
+    }
 }

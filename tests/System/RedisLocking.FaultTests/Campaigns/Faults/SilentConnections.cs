@@ -24,12 +24,17 @@ internal sealed class SilentConnections : ProbedFault
         if (random.Next(2) == 0)
             await KeepLeasesAsync(worker);
         var connections = GetConnections(worker, random);
-        connections.ForEach(connection => connection.HoldReplies());
+        foreach (var connection in connections)
+            connection.HoldReplies();
         if (!_requestsArrive)
-            connections.ForEach(connection => connection.HoldRequests());
+        {
+            foreach (var connection in connections)
+                connection.HoldRequests();
+        }
 
         // The first call fails after 2 s. The client is replaced 2 s later, and closed after another second.
         await Task.Delay(RandomDuration(random, 5500, 7000));
-        connections.ForEach(connection => connection.Drop());
+        foreach (var connection in connections)
+            connection.Drop();
     }
 }

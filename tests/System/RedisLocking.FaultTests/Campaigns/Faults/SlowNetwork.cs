@@ -13,10 +13,18 @@ internal sealed class SlowNetwork : CampaignFault
         var isToServer = random.Next(2) == 0;
         var networks = worker.Access.PickMinority(random);
         foreach (var network in networks)
-            (network.DelayToServer, network.DelayToClient) = isToServer ? (delay, TimeSpan.Zero) : (TimeSpan.Zero, delay);
+        {
+            network.DelayToServer = isToServer ? delay : TimeSpan.Zero;
+            network.DelayToClient = isToServer ? TimeSpan.Zero : delay;
+        }
+
         await Task.Delay(length);
         foreach (var network in networks)
-            network.DelayToServer = network.DelayToClient = TimeSpan.Zero;
+        {
+            network.DelayToClient = TimeSpan.Zero;
+            network.DelayToServer = TimeSpan.Zero;
+        }
+
         return worker.Name;
     }
 }

@@ -29,7 +29,8 @@ internal sealed class StaleReplicaPromotion(string name, GuardedPair pair, Func<
         await holder.SendAsync("stay");
         await pair.CutReplicaOffAsync();
         await holder.SendAsync($"keep {Forgotten} session");
-        for (var started = Clock.Now; !holder.HoldsLock(Forgotten) && Clock.Now - started < AcquireTimeout;)
+        var started = Clock.Now;
+        while (!holder.HoldsLock(Forgotten) && Clock.Now - started < AcquireTimeout)
             await Task.Delay(5);
 
         await promote();

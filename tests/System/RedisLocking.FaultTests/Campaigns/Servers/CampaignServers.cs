@@ -35,20 +35,35 @@ internal abstract class CampaignServers : IAsyncDisposable
     {
         var keys = new List<string>();
         foreach (var primary in await GetPrimariesAsync())
-            keys.AddRange((await primary.QueryAsync("KEYS", "*")).Texts.Select(key => key!));
+        {
+            var reply = await primary.QueryAsync("KEYS", "*");
+            keys.AddRange(reply.Texts.Select(key => key!));
+        }
+
         return keys;
     }
 
     /// <summary>Returns the names of the locks that are currently held in Redis.</summary>
-    public async Task<IEnumerable<string>> LockNamesAsync() =>
-        (await KeysAsync()).Distinct().Select(key => key.Split('{', '}')).Where(parts => parts is ["locks:", _, ""]).Select(parts => parts[1]);
+    public async Task<IEnumerable<string>> LockNamesAsync()
+    {
+        var keys = await KeysAsync();
+        return keys
+            .Distinct()
+            .Select(key => key.Split('{', '}'))
+            .Where(parts => parts is ["locks:", _, ""])
+            .Select(parts => parts[1]);
+    }
 
     /// <summary>Returns the lock channels that have subscribers.</summary>
     public async Task<IReadOnlyList<string>> ChannelsAsync()
     {
         var channels = new List<string>();
         foreach (var server in All.Where(server => server.IsRunning))
-            channels.AddRange((await server.QueryAsync("PUBSUB", "CHANNELS", "locks:*")).Texts.Select(channel => channel!));
+        {
+            var reply = await server.QueryAsync("PUBSUB", "CHANNELS", "locks:*");
+            channels.AddRange(reply.Texts.Select(channel => channel!));
+        }
+
         return channels;
     }
 }

@@ -41,14 +41,19 @@ internal sealed class ClusterServers : CampaignServers
         var primaries = new List<RedisServer>();
         foreach (var node in All.Where(node => node.IsRunning))
         {
-            if ((await node.CliAsync("ROLE")).Items[0].Text == "master")
+            var role = await node.CliAsync("ROLE");
+            if (role.Items[0].Text == "master")
                 primaries.Add(node);
         }
 
         return primaries;
     }
 
-    public override async Task<RedisServer> GetPrimaryAsync(string key) => await _cluster.GetPrimaryAsync(await _cluster.GetSlotAsync(key));
+    public override async Task<RedisServer> GetPrimaryAsync(string key)
+    {
+        var slot = await _cluster.GetSlotAsync(key);
+        return await _cluster.GetPrimaryAsync(slot);
+    }
 
     public override ValueTask DisposeAsync() => _cluster.DisposeAsync();
 }

@@ -60,8 +60,12 @@ internal sealed class SingleServer : CampaignServers
     {
         var tls = await RedisTls.StartAsync();
         return new SingleServer(
-            tls.Server, [.. FaultSets.SingleServerFaults, RestartedServer.WithoutData], tls, tls.Port, ",ssl=true,sslHost=localhost",
-            tls.Certificate.GetCertHashString());
+            tls.Server,
+            [.. FaultSets.SingleServerFaults, RestartedServer.WithoutData],
+            owner: tls,
+            port: tls.Port,
+            options: ",ssl=true,sslHost=localhost",
+            trusted: tls.Certificate.GetCertHashString());
     }
 
     /// <summary>Starts a server that denies access to all channels, so that handoff messages are never delivered.</summary>

@@ -14,7 +14,8 @@ internal sealed class CampaignWorker : IAsyncDisposable
     private readonly WorkerProcess _process;
     private readonly Task _reading;
     private readonly List<HistoryEvent> _events = [];
-    private readonly Dictionary<int, string> _waiting = [], _holding = [];
+    private readonly Dictionary<int, string> _waiting = [];
+    private readonly Dictionary<int, string> _holding = [];
     private readonly Lock _gate = new();
     private TimeSpan? _exitedAt;
     private volatile bool _isStopping;
@@ -64,7 +65,8 @@ internal sealed class CampaignWorker : IAsyncDisposable
             "campaign", Text(seed), Flows, Milliseconds(plan.Ttl), Milliseconds(plan.MaxHoldTime), register.Endpoint,
             $"{access.IsHeldOff}", Text(access.ReplicaAcks), $"{releasesInBackground}", .. trusted,
         ];
-        return new CampaignWorker(name, await WorkerProcess.StartAsync(access.ConnectionString, arguments), access);
+        var process = await WorkerProcess.StartAsync(access.ConnectionString, arguments);
+        return new CampaignWorker(name, process, access);
     }
 
     public void Pause()
@@ -139,7 +141,8 @@ internal sealed class CampaignWorker : IAsyncDisposable
     {
         _isStopping = true;
         await SendAsync("stop");
-        if (await Task.WhenAny(_reading, Task.Delay(StopTimeout)) != _reading)
+        var completed = await Task.WhenAny(_reading, Task.Delay(StopTimeout));
+        if (completed != _reading)
         {
             Record(new Failed(Clock.Now, Name, "it did not stop, because a call hangs"));
             await KillAsync();
@@ -149,7 +152,11 @@ internal sealed class CampaignWorker : IAsyncDisposable
     }
 
     /// <summary>Returns all events of the worker. The worker must have exited.</summary>
-    public IEnumerable<HistoryEvent> Events() => [.. _events, new Exited(_exitedAt ?? throw new InvalidOperationException($"{Name} has not exited."), Name)];
+    public IEnumerable<HistoryEvent> Events()
+    {
+        var exitedAt = _exitedAt ?? throw new InvalidOperationException($"{Name} has not exited.");
+        return [.. _events, new Exited(exitedAt, Name)];
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -179,8 +186,8 @@ internal sealed class CampaignWorker : IAsyncDisposable
         _events.Add(historyEvent);
         switch (historyEvent)
         {
-            case Requested { IsProbe: false } asked:
-                _waiting.Add(asked.AttemptId, asked.Lock);
+            case Requested { IsProbe: false } requested:
+                _waiting.Add(requested.AttemptId, requested.Lock);
                 break;
             case Granted granted:
                 if (_waiting.Remove(granted.AttemptId, out var name))

@@ -26,7 +26,8 @@ internal static class EventLine
             ["lost", _, var attemptId] => new Lost(at, process, Number(attemptId)),
             ["releasing", _, var attemptId] => new Releasing(at, process, Number(attemptId)),
             ["released", _, var attemptId, var outcome] => new Released(at, process, Number(attemptId), ParseReleaseOutcome(outcome)),
-            ["wrote", _, var name, var token, var outcome, var sent] => new Wrote(at, process, name, Long(token), ParseWriteOutcome(outcome), Clock.At(Long(sent))),
+            ["wrote", _, var name, var token, var outcome, var sent] =>
+                new Wrote(at, process, name, Long(token), ParseWriteOutcome(outcome), Clock.At(Long(sent))),
             ["figures", _, var threads, var timers, var heap] => new ResourceUsage(at, process, Number(threads), Number(timers), Long(heap)),
             ["closed", _, var startedAt] => new Closed(at, process, Clock.At(Long(startedAt))),
             ["probed", _, var prefix] => new Probed(at, process, prefix),

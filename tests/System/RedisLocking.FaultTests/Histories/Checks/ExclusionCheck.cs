@@ -34,7 +34,7 @@ internal sealed class ExclusionCheck(IReadOnlyList<FaultWindow> windows) : IHist
 
     private string? DescribeViolation(Lease earlier, Lease later)
     {
-        var both = $"{earlier.Request.Process} and {later.Request.Process} held {later.Lock} at once";
+        var both = $"{earlier.Request.Process} and {later.Request.Process} held {later.Lock} concurrently";
         if (earlier.Token == later.Token)
             return $"{both}, with one token for both";
 

@@ -16,8 +16,13 @@ internal sealed class FencedRegisterCheck : IHistoryCheck
             Wrote? greatest = null;
             foreach (var write in writes.OrderBy(write => write.Sent))
             {
-                for (; completed.TryPeek(out var before) && before.At < write.Sent; completed.Dequeue())
-                    greatest = greatest?.Token >= before.Token ? greatest : before;
+                while (completed.TryPeek(out var previous) && previous.At < write.Sent)
+                {
+                    completed.Dequeue();
+                    if (greatest is null || previous.Token > greatest.Token)
+                        greatest = previous;
+                }
+
                 if (greatest?.Token > write.Token)
                     yield return Violation.Create(this, history, $"{write.Lock} accepted token {write.Token} after {greatest.Token}", greatest, write);
             }

@@ -6,7 +6,7 @@ namespace RedisLocking.FaultTests.Histories.Checks;
 /// </summary>
 internal sealed class HoldersWriteCheck(IReadOnlyList<FaultWindow> windows) : IHistoryCheck
 {
-    public string Name => "who holds can write";
+    public string Name => "a holder can write";
 
     public IEnumerable<Violation> Find(History history)
     {
@@ -19,7 +19,7 @@ internal sealed class HoldersWriteCheck(IReadOnlyList<FaultWindow> windows) : IH
             select Violation.Create(
                 this,
                 history,
-                $"{write.Process} held {write.Lock} with token {write.Token}, and its write was refused",
+                $"{write.Process} held {write.Lock} with token {write.Token}, and its write was rejected",
                 [.. lease.Events, write]);
     }
 }

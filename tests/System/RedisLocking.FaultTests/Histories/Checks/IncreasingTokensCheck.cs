@@ -6,7 +6,7 @@ namespace RedisLocking.FaultTests.Histories.Checks;
 /// </summary>
 internal sealed class IncreasingTokensCheck(IReadOnlyList<FaultWindow> windows) : IHistoryCheck
 {
-    public string Name => "tokens rise in grant order";
+    public string Name => "tokens increase in acquisition order";
 
     public IEnumerable<Violation> Find(History history)
     {
@@ -27,8 +27,12 @@ internal sealed class IncreasingTokensCheck(IReadOnlyList<FaultWindow> windows) 
         Lease? greatest = null;
         foreach (var later in leases.OrderBy(lease => lease.Earliest))
         {
-            for (; arriving.TryPeek(out var arrived) && arrived.From < later.Earliest; arriving.Dequeue())
+            while (arriving.TryPeek(out var arrived) && arrived.From < later.Earliest)
+            {
+                arriving.Dequeue();
                 greatest = Greater(greatest, arrived);
+            }
+
             if (greatest?.Token > later.Token)
                 yield return (greatest, later);
         }
@@ -36,14 +40,16 @@ internal sealed class IncreasingTokensCheck(IReadOnlyList<FaultWindow> windows) 
 
     private IEnumerable<(Lease Earlier, Lease Later)> FindByHoldOrder(IEnumerable<Lease> leases)
     {
-        Lease? greatest = null, greatestExclusive = null;
+        Lease? greatest = null;
+        Lease? greatestExclusive = null;
         foreach (var later in leases.Where(lease => lease.WasHeld))
         {
             var earlier = later.As.IsExclusive ? greatest : greatestExclusive;
             if (earlier?.Token > later.Token && earlier.Until <= later.From && !windows.Overlap(earlier.From, later.From))
                 yield return (earlier, later);
             greatest = Greater(greatest, later);
-            greatestExclusive = later.As.IsExclusive ? Greater(greatestExclusive, later) : greatestExclusive;
+            if (later.As.IsExclusive)
+                greatestExclusive = Greater(greatestExclusive, later);
         }
     }
 

@@ -6,8 +6,8 @@ internal sealed class NoFailureCheck : IHistoryCheck
     public string Name => "no process fails";
 
     public IEnumerable<Violation> Find(History history) =>
-        history.Events.OfType<Failed>()
-            .Select(failed => Violation.Create(this, history, $"{failed.Process} failed: {failed.Reason}", [.. FindOldestPendingAttempt(history, failed), failed]));
+        from failed in history.Events.OfType<Failed>()
+        select Violation.Create(this, history, $"{failed.Process} failed: {failed.Reason}", [.. FindOldestPendingAttempt(history, failed), failed]);
 
     // Returns the oldest incomplete attempt of the process, which is the likely cause of a hang.
     private static IReadOnlyList<HistoryEvent> FindOldestPendingAttempt(History history, Failed failed) =>

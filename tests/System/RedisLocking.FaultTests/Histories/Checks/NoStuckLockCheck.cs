@@ -15,7 +15,10 @@ internal sealed class NoStuckLockCheck(TimeSpan tolerance) : IHistoryCheck
         {
             HistoryEvent[] excerpt = [.. attemptsByLock[stuck.Lock].SelectMany(attempt => attempt), stuck];
             var first = excerpt.Min(historyEvent => historyEvent.At);
-            Closed[] closings = [.. history.Events.OfType<Closed>().Where(historyEvent => historyEvent.Process == stuck.Process && historyEvent.At > first && historyEvent.Began < stuck.At)];
+            var closings = history.Events
+                .OfType<Closed>()
+                .Where(closed => closed.Process == stuck.Process && closed.At > first && closed.Began < stuck.At)
+                .ToArray();
             if (closings.All(closed => closed.At - closed.Began < DisposeTimeout))
                 yield return Violation.Create(this, history, $"{stuck.Lock} stayed in Redis without a holder", [.. excerpt, .. closings]);
         }
@@ -23,22 +26,31 @@ internal sealed class NoStuckLockCheck(TimeSpan tolerance) : IHistoryCheck
         foreach (var attempts in attemptsByLock)
         {
             if (attempts.ToList() is [[Requested { IsProbe: true }, Refused] only])
-                yield return Violation.Create(this, history, $"{attempts.Key} was refused to the only caller that ever asked for it", only);
+                yield return Violation.Create(this, history, $"the only caller that ever requested {attempts.Key} was rejected", only);
             else if (FindProlongedRejection(attempts) is { } excerpt)
-                yield return Violation.Create(this, history, $"{attempts.Key} was refused for more than {tolerance.TotalSeconds:0} s without a holder", excerpt);
+                yield return Violation.Create(this, history, $"{attempts.Key} was busy for more than {tolerance.TotalSeconds:0} s without a holder", excerpt);
         }
     }
 
     // Detects a process that keeps renewing a lock entry without a lease, which makes the lock outlive any TTL.
     private HistoryEvent[]? FindProlongedRejection(IEnumerable<IReadOnlyList<HistoryEvent>> attempts)
     {
-        IReadOnlyList<HistoryEvent>? first = null;
-        foreach (var (historyEvent, attempt) in attempts.SelectMany(attempt => attempt.Select(historyEvent => (Event: historyEvent, Story: attempt))).OrderBy(pair => pair.Event.At))
+        var events = attempts
+            .SelectMany(attempt => attempt.Select(historyEvent => (Event: historyEvent, Attempt: attempt)))
+            .OrderBy(pair => pair.Event.At);
+        IReadOnlyList<HistoryEvent>? firstRejected = null;
+        foreach (var (historyEvent, attempt) in events)
         {
             if (historyEvent is Granted or StillHeld or Releasing)
-                first = null;
-            else if (historyEvent is Refused && attempt[0].At - (first ??= attempt)[^1].At > tolerance)
-                return [.. first, .. attempt];
+            {
+                firstRejected = null;
+            }
+            else if (historyEvent is Refused)
+            {
+                firstRejected ??= attempt;
+                if (attempt[0].At - firstRejected[^1].At > tolerance)
+                    return [.. firstRejected, .. attempt];
+            }
         }
 
         return null;

@@ -13,8 +13,10 @@ internal sealed class NothingLeftCheck(IReadOnlyList<string> keys, string prefix
     // Returns the events of the last lease on the key's lock, which identify the process that left the key.
     private IEnumerable<HistoryEvent> GetLastLeaseEvents(History history, string key)
     {
-        var last = history.ByLock.Where(leases => key.StartsWith($"{prefix}:{{{leases.Key}}}", StringComparison.Ordinal))
-            .SelectMany(leases => leases).LastOrDefault();
+        var last = history.ByLock
+            .Where(leases => key.StartsWith($"{prefix}:{{{leases.Key}}}", StringComparison.Ordinal))
+            .SelectMany(leases => leases)
+            .LastOrDefault();
         return last?.Events ?? [];
     }
 }

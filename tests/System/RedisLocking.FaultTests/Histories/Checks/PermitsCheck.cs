@@ -25,13 +25,13 @@ internal sealed class PermitsCheck(IReadOnlyList<FaultWindow> windows) : IHistor
 
                 var end = held.Select(lease => lease.Until).Order().ElementAt(tooMany - 1);
                 if (windows.Cover(newest.From, end))
+                {
                     Documented++;
-                else
-                    yield return Violation.Create(
-                        this,
-                        history,
-                        $"{held.Count} held {newest.Lock} at once, each as {newest.As}",
-                        held.SelectMany(lease => lease.Events));
+                    continue;
+                }
+
+                var message = $"{held.Count} held {newest.Lock} concurrently, each as {newest.As}";
+                yield return Violation.Create(this, history, message, held.SelectMany(lease => lease.Events));
             }
         }
     }

@@ -14,24 +14,27 @@ internal sealed class WaitCompletionCheck(TimeSpan tolerance) : IHistoryCheck
         {
             var request = (Requested)attempt[0];
             var result = attempt.FirstOrDefault(historyEvent => historyEvent is Granted or Refused or Unavailable);
-            var end = result?.At ?? (history.GetExitTime(request.Process) is var ended && ended < history.End ? ended : history.End);
+            var exitTime = history.GetExitTime(request.Process);
+            var observedUntil = exitTime < history.End ? exitTime : history.End;
+            var end = result?.At ?? observedUntil;
             var stopped = stops[request.Process].Aggregate(TimeSpan.Zero, (sum, stop) => sum + GetOverlap(stop, request.At, end));
             if (end - request.At - stopped <= request.Wait + tolerance)
                 continue;
 
-            var sentence = result is null ? "has not ended" : "ended";
+            var outcome = result is null ? "was still pending" : "completed";
             HistoryEvent[] shown = result is null ? [request] : [request, result];
             yield return Violation.Create(
                 this,
                 history,
-                $"ask {request.AttemptId} of {request.Process} {sentence} {(end - request.At).TotalSeconds:0.0} s after it was sent",
+                $"attempt {request.AttemptId} of {request.Process} {outcome} {(end - request.At).TotalSeconds:0.0} s after it was sent",
                 shown);
         }
     }
 
     private static TimeSpan GetOverlap(Fault stop, TimeSpan from, TimeSpan until)
     {
-        var shared = (stop.Until < until ? stop.Until : until) - (stop.At > from ? stop.At : from);
-        return shared > TimeSpan.Zero ? shared : TimeSpan.Zero;
+        var start = stop.At > from ? stop.At : from;
+        var end = stop.Until < until ? stop.Until : until;
+        return end > start ? end - start : TimeSpan.Zero;
     }
 }
