@@ -44,7 +44,8 @@ public sealed class FencedStartupTests
     [Fact]
     public async Task Only_an_idempotent_endpoint_requires_the_response_store_of_its_database()
     {
-        (await GetStartupErrorAsync(app => app.MapPost("/", [Idempotent, Fenced] () => ""), AddOtherStore)).ShouldEndWith("Its answers are not read.");
+        (await GetStartupErrorAsync(app => app.MapPost("/", [Idempotent, Fenced] () => ""), AddOtherStore))
+            .ShouldEndWith("Its stored responses are not read.");
 
         await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] () => ""), AddOtherStore);
         (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(200);

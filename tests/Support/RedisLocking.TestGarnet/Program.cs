@@ -9,9 +9,16 @@ while (Console.ReadLine()?.Split(' ') is [var command, var port])
     try
     {
         if (command == "start")
-            (servers[port] = Create(port)).Start();
+        {
+            var created = Create(port);
+            servers[port] = created;
+            created.Start();
+        }
         else if (servers.Remove(port, out var server))
+        {
             server.Dispose();
+        }
+
         Console.WriteLine();
     }
     catch (SocketException exception) when (exception.SocketErrorCode == SocketError.AddressAlreadyInUse)

@@ -10,17 +10,21 @@ public sealed class HoldingFlow<TLease>(TLease lease, ExecutionContext context) 
     public Task<T> Start<T>(Func<ValueTask<T>> call)
     {
         Task<T>? started = null;
-        ExecutionContext.Run(context, _ => started = call().AsTask(), null);
+        ExecutionContext.Run(context, _ => started = call().AsTask(), state: null);
         return started!;
     }
 
     public ValueTask DisposeAsync() => lease.DisposeAsync();
 }
 
+/// <summary>Creates <see cref="HoldingFlow{TLease}"/> instances.</summary>
 public static class HoldingFlow
 {
     /// <summary>Acquires a lease in a new flow.</summary>
     public static async Task<HoldingFlow<TLease>> StartAsync<TLease>(Func<ValueTask<TLease>> acquire)
-        where TLease : IAsyncDisposable =>
-        new(await acquire(), ExecutionContext.Capture()!);
+        where TLease : IAsyncDisposable
+    {
+        var lease = await acquire();
+        return new(lease, ExecutionContext.Capture()!);
+    }
 }

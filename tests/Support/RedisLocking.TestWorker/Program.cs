@@ -51,7 +51,8 @@ if (args is [var old, "migrate", "starved", var expiry])
 
 if (args is [var store, "job", var scheduler, var ahead, var first])
 {
-    await JobWorker.RunAsync(store, scheduler, Milliseconds(ahead), DateTimeOffset.FromUnixTimeSeconds(long.Parse(first, CultureInfo.InvariantCulture)));
+    var firstOccurrence = DateTimeOffset.FromUnixTimeSeconds(long.Parse(first, CultureInfo.InvariantCulture));
+    await JobWorker.RunAsync(store, scheduler, Milliseconds(ahead), firstOccurrence);
     return;
 }
 
@@ -90,24 +91,29 @@ while (await Console.In.ReadLineAsync() is { } line)
             worker.Acquire(session!.Mutex(name), Milliseconds(wait));
             break;
         case ["acquire", var name, var wait, var ttl, var kind, .. var times]:
-            for (var left = times is [var count] ? Number(count) : 1; left > 0; left--)
+            var repetitions = times is [var count] ? Number(count) : 1;
+            for (var left = repetitions; left > 0; left--)
                 worker.Acquire(WorkerLocks.Create(locks, kind, name, Milliseconds(ttl)), Milliseconds(wait));
             break;
-        case ["loop", var what, var seed, var tasks, var length, var hold, var ttl]:
-            _ = new LockLoop(locks, worker.Write, Milliseconds(hold), Milliseconds(ttl)).RunAsync(what, Number(seed), Number(tasks), Milliseconds(length));
+        case ["loop", var target, var seed, var tasks, var length, var hold, var ttl]:
+            var loop = new LockLoop(locks, worker.Write, Milliseconds(hold), Milliseconds(ttl));
+            _ = loop.RunAsync(target, Number(seed), Number(tasks), Milliseconds(length));
             break;
         case ["campaign", var name, var value, var ttl]:
             worker.Campaign(locks.Election(name, new LeaseOptions { Ttl = Milliseconds(ttl) }), value);
             break;
         case ["elect", var name, var value, var list, var ttl]:
-            candidate = new Candidate(locks, await ConnectionMultiplexer.ConnectAsync(args[0] + ",abortConnect=false"), worker.Write);
+            var connection = await ConnectionMultiplexer.ConnectAsync(args[0] + ",abortConnect=false");
+            candidate = new Candidate(locks, connection, worker.Write);
             _ = candidate.RunAsync(name, value, list, Milliseconds(ttl));
             break;
         case ["resign", var token]:
             _ = candidate!.ResignAsync(FencingToken.Parse(token, CultureInfo.InvariantCulture));
             break;
-        case ["register", var user, var how]:
-            worker.Write(await new Registration(args[1], worker.Lease, PauseAfterLeaseCheck).RunAsync(user, fenced: how == "fenced"));
+        case ["register", var user, var mode]:
+            var registration = new Registration(args[1], worker.Lease, PauseAfterLeaseCheck);
+            var outcome = await registration.RunAsync(user, fenced: mode == "fenced");
+            worker.Write(outcome);
             break;
         case ["release"]:
             await worker.ReleaseAsync();

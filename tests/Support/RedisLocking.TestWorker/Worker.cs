@@ -22,7 +22,10 @@ internal sealed class Worker(TextWriter output)
         if (_leases.IsEmpty)
             throw new InvalidOperationException("There is nothing to release.");
         for (var left = _leases.Count; left > 0 && _leases.TryDequeue(out var lease); left--)
-            Write($"released {(await lease.ReleaseAsync() ? "true" : "false")}");
+        {
+            var wasHeld = await lease.ReleaseAsync();
+            Write(wasHeld ? "released true" : "released false");
+        }
     }
 
     public void Write(string line)
@@ -39,7 +42,8 @@ internal sealed class Worker(TextWriter output)
     {
         try
         {
-            if (await acquire() is not { } lease)
+            var lease = await acquire();
+            if (lease is null)
             {
                 Write("refused");
                 return;

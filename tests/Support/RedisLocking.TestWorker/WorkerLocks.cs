@@ -5,7 +5,8 @@ namespace RedisLocking.TestWorker;
 /// <summary>Creates a lock from the name of its type: mutex, read, write, or semaphore:N.</summary>
 internal static class WorkerLocks
 {
-    public static IDistributedLock Create(ILockProvider locks, string kind, string name, TimeSpan ttl) => Create(locks, kind, name, new LeaseOptions { Ttl = ttl });
+    public static IDistributedLock Create(ILockProvider locks, string kind, string name, TimeSpan ttl) =>
+        Create(locks, kind, name, new LeaseOptions { Ttl = ttl });
 
     public static IDistributedLock Create(ILockProvider locks, string kind, string name, LeaseOptions options) => kind.Split(':') switch
     {

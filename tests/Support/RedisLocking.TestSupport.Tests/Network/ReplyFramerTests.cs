@@ -18,7 +18,10 @@ public sealed class ReplyFramerTests
     public void Replies_are_framed_correctly_for_any_packet_size(int size)
     {
         var framer = new ReplyFramer();
+        var packets = Encoding.Latin1.GetBytes(string.Concat(Replies)).Chunk(size);
 
-        Encoding.Latin1.GetBytes(string.Concat(Replies)).Chunk(size).SelectMany(packet => framer.Take(packet)).ToArray().ShouldBe(Replies);
+        var replies = packets.SelectMany(packet => framer.Take(packet)).ToArray();
+
+        replies.ShouldBe(Replies);
     }
 }

@@ -228,7 +228,7 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
         return _proxy.OpenConnections().ShouldHaveSingleItem();
     }
 
-    private Task<RespConnection> ConnectAsync() => RespConnection.OpenAsync(_proxy.Port, null, DefaultTimeout);
+    private Task<RespConnection> ConnectAsync() => RespConnection.OpenAsync(_proxy.Port, password: null, DefaultTimeout);
 
     private async Task<string?> GetStoredValueAsync() => (await redis.Server.CliAsync("GET", _key)).Text;
 }

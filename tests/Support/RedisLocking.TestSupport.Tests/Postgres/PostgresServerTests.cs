@@ -33,6 +33,8 @@ public sealed class PostgresServerTests
     {
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, port).WithTestTimeout();
+
+        // An SSLRequest message consists of its length, 8, and the request code 80877103, both as big-endian 32-bit integers.
         await client.GetStream().WriteAsync(new byte[] { 0, 0, 0, 8, 4, 210, 22, 47 });
         var response = new byte[1];
         await client.GetStream().ReadExactlyAsync(response).AsTask().WithTestTimeout();

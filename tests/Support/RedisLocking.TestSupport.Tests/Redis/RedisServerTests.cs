@@ -45,7 +45,7 @@ public sealed class RedisServerTests
 
         server.ConnectionString.ShouldBe($"{server.Endpoint},password=open sesame");
         (await server.CliAsync("PING")).Text.ShouldBe("PONG");
-        await using var unauthenticated = await RespConnection.OpenAsync(server.Port, null, TimeSpan.FromSeconds(30));
+        await using var unauthenticated = await RespConnection.OpenAsync(server.Port, password: null, TimeSpan.FromSeconds(30));
         (await unauthenticated.SendAsync("GET", "x").ShouldThrowAsync<RedisErrorException>()).Message.ShouldStartWith("NOAUTH");
     }
 

@@ -80,7 +80,9 @@ public sealed class VendorRuleTests
     [Fact]
     public async Task Script_sees_one_shard_while_a_plain_SCAN_sees_all_shards()
     {
-        var sameSlot = Enumerable.Range(0, int.MaxValue).Select(number => $"key:{number}").First(key => CommandKeys.GetSlot(key) == CommandKeys.GetSlot("a"));
+        var sameSlot = Enumerable.Range(0, int.MaxValue)
+            .Select(number => $"key:{number}")
+            .First(key => CommandKeys.GetSlot(key) == CommandKeys.GetSlot("a"));
         await using var vendor = await VendorRedis.StartAsync(VendorRule.OtherSlotsAreMissingInScripts);
         await using var redis = await vendor.ConnectAsync();
         await redis.SendAsync("MSET", "a", "1", "x{a}", "2", sameSlot, "3", "b", "4");

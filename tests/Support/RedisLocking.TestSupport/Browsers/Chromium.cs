@@ -16,7 +16,8 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
     public static async Task<Chromium> StartAsync()
     {
         var playwright = await Playwright.CreateAsync();
-        return new(playwright, await LaunchAsync(playwright));
+        var browser = await LaunchAsync(playwright);
+        return new(playwright, browser);
     }
 
     public async ValueTask DisposeAsync()
@@ -34,12 +35,13 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
         Timeout = 120_000,
     });
 
-    private static string Find() =>
-        Names.SelectMany(name => (Environment.GetEnvironmentVariable("PATH") ?? "")
-                .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-                .Select(folder => Path.Combine(folder, name)))
-            .FirstOrDefault(File.Exists)
-        ?? throw new InvalidOperationException(
-            "Pages are tested in a real browser, and neither chromium nor google-chrome was found in PATH. Install it: " +
-            "'apt-get install chromium-headless-shell' on Debian; or run 'tests/run.sh install'.");
+    private static string Find()
+    {
+        var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
+        var candidates = Names.SelectMany(name => folders.Select(folder => Path.Combine(folder, name)));
+        return candidates.FirstOrDefault(File.Exists)
+            ?? throw new InvalidOperationException(
+                "Pages are tested in a real browser, and neither chromium nor google-chrome was found in PATH. Install it: " +
+                "'apt-get install chromium-headless-shell' on Debian; or run 'tests/run.sh install'.");
+    }
 }

@@ -26,7 +26,8 @@ internal sealed class MongoServer : IAsyncDisposable
     /// <param name="requiresAuthentication">Whether clients must authenticate. The first user can be created without authentication.</param>
     public static Task<MongoServer> StartReplicaSetAsync(bool requiresAuthentication = false) => StartAsync(async server =>
     {
-        await server.ListenAsync(["--replSet", "tests", .. requiresAuthentication ? ["--keyFile", server.WriteKeyFile()] : Array.Empty<string>()]);
+        string[] authentication = requiresAuthentication ? ["--keyFile", server.WriteKeyFile()] : [];
+        await server.ListenAsync(["--replSet", "tests", .. authentication]);
         await server.InitiateAsync();
     });
 
@@ -52,15 +53,17 @@ internal sealed class MongoServer : IAsyncDisposable
         }
     }
 
-    private static string FindProgram() =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-            .Select(folder => Path.Combine(folder, "mongod")).FirstOrDefault(File.Exists)
-        ?? throw new InvalidOperationException(
-            "These tests run against a real MongoDB, and the program mongod is not on the PATH. Run 'tests/run.sh install databases'.");
+    private static string FindProgram()
+    {
+        var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
+        return folders.Select(folder => Path.Combine(folder, "mongod")).FirstOrDefault(File.Exists)
+            ?? throw new InvalidOperationException(
+                "These tests run against a real MongoDB, and the program mongod is not on the PATH. Run 'tests/run.sh install databases'.");
+    }
 
     private async Task ListenAsync(string[] options)
     {
-        var process = _process = ServerProcess.Start(
+        var process = ServerProcess.Start(
             _directory,
             [
                 _program, "--dbpath", ".", "--bind_ip", "127.0.0.1", "--port", $"{Port}", "--nounixsocket", "--wiredTigerCacheSizeGB", "0.25",
@@ -70,8 +73,11 @@ internal sealed class MongoServer : IAsyncDisposable
                 "--setParameter", "transactionLifetimeLimitSeconds=3600",
                 .. options,
             ]);
+        _process = process;
         await Eventually.BecomesTrueAsync(
-            () => process.HasExited || process.Log.Contains("Waiting for connections", StringComparison.Ordinal), "MongoDB listens", TestTimeouts.LongOperation);
+            () => process.HasExited || process.Log.Contains("Waiting for connections", StringComparison.Ordinal),
+            "MongoDB listens",
+            TestTimeouts.LongOperation);
         if (process.HasExited)
             throw new InvalidOperationException($"MongoDB exited during startup. Log:{Environment.NewLine}{process.Log}");
     }
@@ -83,7 +89,9 @@ internal sealed class MongoServer : IAsyncDisposable
         await admin.RunCommandAsync<BsonDocument>(
             $$"""{ replSetInitiate: { _id: "tests", writeConcernMajorityJournalDefault: false, members: [{ _id: 0, host: "127.0.0.1:{{Port}}" }] } }""");
         await Eventually.BecomesTrueAsync(
-            async () => (await admin.RunCommandAsync<BsonDocument>("{ hello: 1 }"))["isWritablePrimary"].AsBoolean, "MongoDB is a primary", TestTimeouts.LongOperation);
+            async () => (await admin.RunCommandAsync<BsonDocument>("{ hello: 1 }"))["isWritablePrimary"].AsBoolean,
+            "MongoDB is a primary",
+            TestTimeouts.LongOperation);
     }
 
     private string WriteKeyFile()

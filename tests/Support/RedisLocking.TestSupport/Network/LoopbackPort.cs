@@ -12,7 +12,9 @@ internal static class LoopbackPort
     // The blocks are below the ephemeral port range, which starts at 32768 on Linux. Otherwise, a client that reconnects to a stopped server could be
     // assigned that server's port and connect to itself. A cluster node also listens on its port plus 10,000, which must be below the ephemeral range
     // and outside all blocks.
-    private const int FirstPort = 12_000, BlockCount = 10, BlockSize = 1_000;
+    private const int FirstPort = 12_000;
+    private const int BlockCount = 10;
+    private const int BlockSize = 1_000;
 
     private static readonly Lock Gate = new();
     private static readonly int Block = Random.Shared.Next(BlockCount);
@@ -27,7 +29,8 @@ internal static class LoopbackPort
         {
             for (var attempt = 0; attempt < BlockSize; attempt++)
             {
-                var port = FirstPort + (Block * BlockSize) + (_next++ % BlockSize);
+                var port = FirstPort + (Block * BlockSize) + (_next % BlockSize);
+                _next++;
                 if (IsFree(port))
                     return port;
             }
@@ -40,10 +43,13 @@ internal static class LoopbackPort
     // A process reserves a block by binding its first port for UDP, which the tests don't otherwise use.
     private static Socket? TryReserveBlock(ref int block)
     {
-        for (var attempt = 0; attempt < BlockCount; attempt++, block = (block + 1) % BlockCount)
+        for (var attempt = 0; attempt < BlockCount; attempt++)
         {
-            if (TryBind(FirstPort + (block * BlockSize), SocketType.Dgram, ProtocolType.Udp) is { } reservation)
+            var reservation = TryBind(FirstPort + (block * BlockSize), SocketType.Dgram, ProtocolType.Udp);
+            if (reservation is not null)
                 return reservation;
+
+            block = (block + 1) % BlockCount;
         }
 
         return null;

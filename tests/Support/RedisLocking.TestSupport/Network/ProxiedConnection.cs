@@ -27,7 +27,8 @@ internal sealed class ProxiedConnection : IDisposable
         _client = client;
         _server = server;
         _rewriter = proxy.CreateRewriter();
-        client.NoDelay = server.NoDelay = true;
+        server.NoDelay = true;
+        client.NoDelay = true;
     }
 
     public TrafficGate Requests { get; } = new();
@@ -89,11 +90,16 @@ internal sealed class ProxiedConnection : IDisposable
         var framer = new RequestFramer();
         var requests = new List<byte[]>();
         var buffer = new byte[16 * 1024];
-        while (_cutBy is null && await ReadFromClientAsync(buffer) is var read and > 0)
+        while (_cutBy is null)
         {
+            var read = await ReadFromClientAsync(buffer);
+            if (read == 0)
+                break;
+
             await DelayAsync(_proxy.DelayToServer);
             requests.Clear();
-            var bytes = buffer.AsMemory(0, TakeUntilTrapped(framer, buffer.AsSpan(0, read), requests));
+            var forwardCount = TakeUntilTrapped(framer, buffer.AsSpan(0, read), requests);
+            var bytes = buffer.AsMemory(0, forwardCount);
             if (_cutBy?.Detained is { } detained)
                 await DetainAsync(detained);
             await _proxy.Commands.PassAsync(_dropped.Token);
@@ -152,8 +158,12 @@ internal sealed class ProxiedConnection : IDisposable
     private async Task ForwardRepliesAsync()
     {
         var buffer = new byte[16 * 1024];
-        while (await _server.ReceiveAsync(buffer, _dropped.Token) is var read and > 0)
+        while (true)
         {
+            var read = await _server.ReceiveAsync(buffer, _dropped.Token);
+            if (read == 0)
+                return;
+
             await DelayAsync(_proxy.DelayToClient);
             await _proxy.Replies.PassAsync(_dropped.Token);
             await Replies.PassAsync(_dropped.Token);
@@ -161,9 +171,14 @@ internal sealed class ProxiedConnection : IDisposable
             if (_cutBy is not null || _isClientCut)
                 continue;
 
-            if (Interlocked.Exchange(ref _awaitsReply, false))
+            var isFirstReply = Interlocked.Exchange(ref _awaitsReply, false);
+            if (isFirstReply)
                 _proxy.CountRoundTrip();
-            await SendAsync(_client, _rewriter?.RewriteReplies(buffer.AsMemory(0, read)) ?? buffer.AsMemory(0, read));
+
+            ReadOnlyMemory<byte> bytes = buffer.AsMemory(0, read);
+            if (_rewriter is not null)
+                bytes = _rewriter.RewriteReplies(bytes);
+            await SendAsync(_client, bytes);
             _proxy.CountToClient(read);
         }
     }
@@ -171,7 +186,10 @@ internal sealed class ProxiedConnection : IDisposable
     private async Task SendAsync(Socket socket, ReadOnlyMemory<byte> bytes)
     {
         while (!bytes.IsEmpty)
-            bytes = bytes[await socket.SendAsync(bytes, _dropped.Token)..];
+        {
+            var sent = await socket.SendAsync(bytes, _dropped.Token);
+            bytes = bytes[sent..];
+        }
     }
 
     // Spin for short delays. Timers have a resolution of one millisecond, which could double the simulated latency.
@@ -183,7 +201,8 @@ internal sealed class ProxiedConnection : IDisposable
             return;
         }
 
-        for (var started = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(started) < delay;)
+        var started = Stopwatch.GetTimestamp();
+        while (Stopwatch.GetElapsedTime(started) < delay)
             Thread.Yield();
     }
 

@@ -17,7 +17,11 @@ public sealed class ReplyEdits : IConnectionRewriter
     byte[] IConnectionRewriter.RewriteRequest(byte[] request) => request;
 
     // On the loopback interface, a short reply arrives in a single read.
-    ReadOnlyMemory<byte> IConnectionRewriter.RewriteReplies(ReadOnlyMemory<byte> bytes) =>
-        Encoding.Latin1.GetBytes(
-            _edits.Aggregate(Encoding.Latin1.GetString(bytes.Span), (text, edit) => text.Replace(edit.From, edit.To, StringComparison.Ordinal)));
+    ReadOnlyMemory<byte> IConnectionRewriter.RewriteReplies(ReadOnlyMemory<byte> bytes)
+    {
+        var text = Encoding.Latin1.GetString(bytes.Span);
+        foreach (var edit in _edits)
+            text = text.Replace(edit.From, edit.To, StringComparison.Ordinal);
+        return Encoding.Latin1.GetBytes(text);
+    }
 }

@@ -32,13 +32,16 @@ internal sealed class ReplyFramer
             if (next == 0)
                 return null;
 
+            // The header of a bulk string specifies its length, and the header of an aggregate its number of elements. A null has the length -1.
             var kind = text[position];
-            if ("$=!*~>%".Contains(kind, StringComparison.Ordinal)
-                && int.Parse(text.AsSpan((position + 1)..(next - 2)), CultureInfo.InvariantCulture) is var length and >= 0)
+            var isBulkString = kind is '$' or '=' or '!';
+            var isAggregate = kind is '*' or '~' or '>' or '%';
+            if (isBulkString || isAggregate)
             {
-                if (kind is '$' or '=' or '!')
-                    next += length + 2;
-                else
+                var length = int.Parse(text.AsSpan((position + 1)..(next - 2)), CultureInfo.InvariantCulture);
+                if (length >= 0 && isBulkString)
+                    next += length + "\r\n".Length;
+                else if (length >= 0)
                     remaining += kind == '%' ? 2 * length : length;
             }
 

@@ -38,10 +38,13 @@ internal sealed class RequestFramer
     {
         if (_payloadLeft > 0)
         {
-            if (--_payloadLeft > 0)
+            _payloadLeft--;
+            if (_payloadLeft > 0)
                 return false;
+
             _lineStart = _request.Count;
-            return --_argumentsLeft == 0;
+            _argumentsLeft--;
+            return _argumentsLeft == 0;
         }
 
         return last == '\n' && CompletesWithLine();
@@ -65,7 +68,7 @@ internal sealed class RequestFramer
         if (kind == '*')
             _argumentsLeft = number;
         else
-            _payloadLeft = number + 2;
+            _payloadLeft = number + "\r\n".Length;
         return _argumentsLeft == 0;
     }
 }

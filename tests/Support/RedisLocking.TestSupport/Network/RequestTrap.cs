@@ -12,8 +12,15 @@ internal sealed class RequestTrap(byte[] bytes, DetainedRequest? detained = null
     /// <summary>Gets the object that controls when the request is delivered, or null if it's delivered immediately.</summary>
     public DetainedRequest? Detained => detained;
 
-    public bool TryTrigger(ReadOnlySpan<byte> request) =>
-        request.IndexOf(bytes) >= 0 && Interlocked.Exchange(ref _triggered, 1) == 0;
+    /// <summary>Triggers the trap if the request matches. Returns true only for the first matching request.</summary>
+    public bool TryTrigger(ReadOnlySpan<byte> request)
+    {
+        if (request.IndexOf(bytes) < 0)
+            return false;
+
+        var wasTriggered = Interlocked.Exchange(ref _triggered, 1) != 0;
+        return !wasTriggered;
+    }
 
     public void SetDone() => _done.TrySetResult();
 

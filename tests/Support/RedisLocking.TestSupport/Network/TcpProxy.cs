@@ -16,8 +16,14 @@ public sealed class TcpProxy : IAsyncDisposable
     private volatile int _serverPort;
     private Socket? _listener;
     private Task _accepting = Task.CompletedTask;
-    private long _delayToServerTicks, _delayToClientTicks;
-    private long _requests, _scriptCalls, _bytesToServer, _bytesToClient, _roundTrips, _accepted;
+    private long _delayToServerTicks;
+    private long _delayToClientTicks;
+    private long _requests;
+    private long _scriptCalls;
+    private long _bytesToServer;
+    private long _bytesToClient;
+    private long _roundTrips;
+    private long _accepted;
 
     private TcpProxy(int serverPort, int port)
     {

@@ -32,8 +32,11 @@ internal static class PostgresProgram
         var errors = process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync().WaitAsync(timeout);
         if (process.ExitCode != 0)
-            throw new InvalidOperationException(
-                $"'{string.Join(' ', command)}' exited with code {process.ExitCode}:{Environment.NewLine}{await output}{await errors}");
+        {
+            var log = await output;
+            log += await errors;
+            throw new InvalidOperationException($"'{string.Join(' ', command)}' exited with code {process.ExitCode}:{Environment.NewLine}{log}");
+        }
     }
 
     /// <summary>Makes the user that runs the programs the owner of a directory.</summary>

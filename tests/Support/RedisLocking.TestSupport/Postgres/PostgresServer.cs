@@ -6,6 +6,7 @@ namespace RedisLocking.TestSupport;
 public sealed class PostgresServer : IAsyncDisposable
 {
     private const string Ready = "database system is ready to accept connections";
+    private const int MaxStartAttempts = 10;
 
     private readonly string _program = PostgresProgram.Find("postgres");
     private readonly string _initdb = PostgresProgram.Find("initdb");
@@ -38,14 +39,14 @@ public sealed class PostgresServer : IAsyncDisposable
                 PostgresProgram.Command(
                     server._initdb, "--pgdata", "data", "--username", "postgres", "--auth", "trust", "--encoding", "UTF8", "--locale", "C", "--no-sync"),
                 TestTimeouts.LongOperation);
-            for (var attempt = 1; attempt <= 10; attempt++)
+            for (var attempt = 1; attempt <= MaxStartAttempts; attempt++)
             {
                 server.Port = LoopbackPort.Pick();
                 if (await server.TryStartAsync())
                     return server;
             }
 
-            throw new InvalidOperationException("Could not find a free port for PostgreSQL in 10 attempts.");
+            throw new InvalidOperationException($"Could not find a free port for PostgreSQL in {MaxStartAttempts} attempts.");
         }
         catch
         {
@@ -77,8 +78,11 @@ public sealed class PostgresServer : IAsyncDisposable
             }
 
             if (DateTime.UtcNow > deadline)
+            {
                 throw new TimeoutException(
                     $"PostgreSQL on port {Port} was not ready after {TestTimeouts.LongOperation.TotalSeconds} s; its log:{Environment.NewLine}{_process.Log}");
+            }
+
             await Task.Delay(20);
         }
 

@@ -6,20 +6,26 @@ namespace RedisLocking.TestSupport;
 /// <summary>Sends POSIX signals to a process.</summary>
 public static partial class ProcessSignals
 {
+    private const int SigQuit = 3;
+
+    private static readonly int SigStop = OperatingSystem.IsMacOS() ? 17 : 19;
+    private static readonly int SigCont = OperatingSystem.IsMacOS() ? 19 : 18;
+
     /// <summary>Sends SIGSTOP. On Linux, also waits until the process has stopped.</summary>
     public static void Pause(int processId)
     {
-        Send(processId, OperatingSystem.IsMacOS() ? 17 : 19);
+        Send(processId, SigStop);
+
         // The signal is delivered asynchronously, so the process can still be running when kill returns.
         if (OperatingSystem.IsLinux() && !SpinWait.SpinUntil(() => IsStopped(processId), TestTimeouts.LongOperation))
             throw new TimeoutException($"Process {processId} was sent SIGSTOP and still runs after {TestTimeouts.LongOperation.TotalSeconds} s.");
     }
 
     /// <summary>Resumes the process by sending SIGCONT.</summary>
-    public static void Resume(int processId) => Send(processId, OperatingSystem.IsMacOS() ? 19 : 18);
+    public static void Resume(int processId) => Send(processId, SigCont);
 
     /// <summary>Requests an immediate exit by sending SIGQUIT.</summary>
-    internal static void Quit(int processId) => Send(processId, 3);
+    internal static void Quit(int processId) => Send(processId, SigQuit);
 
     // The state is the first field after the program's name, which is in parentheses.
     private static bool IsStopped(int processId)

@@ -20,7 +20,11 @@ public abstract class SharedServerFixture<TServer>(Func<Task<TServer>> start) : 
     public async ValueTask DisposeAsync()
     {
         if (_started is { IsValueCreated: true, Value.IsCompletedSuccessfully: true })
-            await (await _started.Value).DisposeAsync();
+        {
+            var server = await _started.Value;
+            await server.DisposeAsync();
+        }
+
         GC.SuppressFinalize(this);
     }
 

@@ -16,8 +16,10 @@ public static partial class DocumentedPermissions
     /// <summary>Returns the rules in the row whose first cell starts with the feature name, ignoring case.</summary>
     public static IReadOnlyList<string> Row(string feature)
     {
-        var rows = Rows().Matches(Page[Page.IndexOf("| Feature | Permissions |", StringComparison.Ordinal)..])
-            .Where(row => row.Groups["feature"].Value.TrimStart('`').StartsWith(feature, StringComparison.OrdinalIgnoreCase)).ToArray();
+        var table = Page[Page.IndexOf("| Feature | Permissions |", StringComparison.Ordinal)..];
+        var rows = Rows().Matches(table)
+            .Where(row => row.Groups["feature"].Value.TrimStart('`').StartsWith(feature, StringComparison.OrdinalIgnoreCase))
+            .ToArray();
         return rows is [var row]
             ? row.Groups["rules"].Value.Split(' ')
             : throw new InvalidOperationException($"The table of permissions in docs/operations/redis.md has {rows.Length} rows for '{feature}'.");

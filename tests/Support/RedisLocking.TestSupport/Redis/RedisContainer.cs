@@ -68,7 +68,10 @@ internal sealed partial class RedisContainer : IRunningServer
     // Valkey images also contain redis-server. Bypassing the image's entry point preserves the configured user. RedisServer waits for the first
     // reply, because it has the port and the password.
     private static RedisBuilder CreateBuilder(string image, string[] arguments) => new RedisBuilder(image)
-        .WithLogger(NullLogger.Instance).WithEntrypoint("redis-server").WithCommand(arguments).WithWaitStrategy(Wait.ForUnixContainer());
+        .WithLogger(NullLogger.Instance)
+        .WithEntrypoint("redis-server")
+        .WithCommand(arguments)
+        .WithWaitStrategy(Wait.ForUnixContainer());
 
     private static async Task<RedisContainer> StartAsync(RedisBuilder builder)
     {

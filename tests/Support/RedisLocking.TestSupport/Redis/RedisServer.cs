@@ -6,6 +6,8 @@ namespace RedisLocking.TestSupport;
 /// <summary>Runs a dedicated Redis server on a loopback port. A test can pause, kill, and restart it.</summary>
 public sealed class RedisServer : IAsyncDisposable
 {
+    private const int MaxStartAttempts = 10;
+
     private readonly RedisServerOptions _options;
     private readonly string _directory = Directory.CreateTempSubdirectory("redis-locking-").FullName;
     private IRunningServer? _process;
@@ -44,7 +46,7 @@ public sealed class RedisServer : IAsyncDisposable
                 server.Port = server._options.Port ?? LoopbackPort.Pick();
                 if (await server.TryStartAsync())
                     return server;
-                if (server._options.Port is not null || attempt == 10)
+                if (server._options.Port is not null || attempt == MaxStartAttempts)
                     throw new InvalidOperationException($"Port {server.Port} is in use by another program, so redis-server cannot start.");
             }
         }
@@ -128,8 +130,10 @@ public sealed class RedisServer : IAsyncDisposable
             }
 
             if (DateTime.UtcNow > deadline)
+            {
                 throw new TimeoutException(
                     $"redis-server on port {Port} did not respond within {TestTimeouts.LongOperation.TotalSeconds} s. Log:{Environment.NewLine}{_process.Log}");
+            }
 
             await Task.Delay(10);
         }
@@ -143,7 +147,8 @@ public sealed class RedisServer : IAsyncDisposable
         try
         {
             await using var connection = await ConnectAsync();
-            if ((await connection.SendAsync("PING")).Text != "PONG")
+            var pong = await connection.SendAsync("PING");
+            if (pong.Text != "PONG")
                 return false;
 
             var info = await connection.SendAsync("INFO", "server");
@@ -159,11 +164,13 @@ public sealed class RedisServer : IAsyncDisposable
     private IEnumerable<string> GetArguments()
     {
         if (_options.SentinelConfiguration is { } lines)
+        {
             return
             [
                 EnsureSentinelConfiguration(lines), "--port", Port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1", "--dir", _directory,
                 .. _options.ExtraArguments, "--sentinel",
             ];
+        }
 
         string[] arguments =
         [

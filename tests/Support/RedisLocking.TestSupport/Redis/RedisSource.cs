@@ -12,7 +12,9 @@ internal static class RedisSource
     public const string NeedsRealRedis =
         "Garnet lacks what this test uses. Install redis-server ('apt-get install redis-server', 'brew install redis'), or start Docker.";
 
-    private const string Program = "redis-server", Docker = "docker", Garnet = "garnet";
+    private const string Program = "redis-server";
+    private const string Docker = "docker";
+    private const string Garnet = "garnet";
 
     // Editors and CI agents often omit /usr/local/bin and the Homebrew folder from PATH.
     private static readonly string[] DefaultFolders = ["/usr/bin", "/usr/local/bin", "/opt/homebrew/bin"];
@@ -28,29 +30,49 @@ internal static class RedisSource
     {
         RunningTest.RequireTier(TestTier.Redis, "uses a Redis");
         var isPlain = options is { Password: null, AppendOnly: false, ExtraArguments: [], SentinelConfiguration: null };
-        if (await SelectedSource.Value == Garnet && (RunningTest.IsNotForGarnet || !isPlain))
+        var source = await SelectedSource.Value;
+        if (source == Garnet && (RunningTest.IsNotForGarnet || !isPlain))
             Assert.Skip(NeedsRealRedis);
     }
 
-    public static async Task<IRunningServer> StartAsync(int port, string directory, IReadOnlyList<string> arguments) => await SelectedSource.Value switch
+    public static async Task<IRunningServer> StartAsync(int port, string directory, IReadOnlyList<string> arguments)
     {
-        Program => ServerProcess.StartRedis(directory, [FindProgram() ?? throw new InvalidOperationException($"PATH has no {Program}."), .. arguments]),
-        Docker when RunningTest.IsAtLeast(TestTier.System) => await RedisContainer.StartOnHostNetworkAsync(Image, directory, arguments),
-        Docker => await RedisContainer.StartAsync(Image, port, directory, arguments),
-        _ => await RunningGarnetServer.StartAsync(port),
-    };
+        var source = await SelectedSource.Value;
+        switch (source)
+        {
+            case Program:
+                var program = FindProgram() ?? throw new InvalidOperationException($"PATH has no {Program}.");
+                return ServerProcess.StartRedis(directory, [program, .. arguments]);
+            case Docker when RunningTest.IsAtLeast(TestTier.System):
+                return await RedisContainer.StartOnHostNetworkAsync(Image, directory, arguments);
+            case Docker:
+                return await RedisContainer.StartAsync(Image, port, directory, arguments);
+            default:
+                return await RunningGarnetServer.StartAsync(port);
+        }
+    }
 
-    private static async Task<string> SelectSourceAsync() => GetVariable("REDIS_TEST_SOURCE") switch
+    private static async Task<string> SelectSourceAsync()
     {
-        (Program or Docker or Garnet) and var named => named,
-        { } other => throw new InvalidOperationException($"REDIS_TEST_SOURCE is '{other}'; it must be {Program}, {Docker} or {Garnet}."),
-        _ when ConfiguredImage is not null => Docker,
-        _ when FindProgram() is not null => Program,
-        _ => await DockerWorksAsync() ? Docker : Garnet,
-    };
+        var configured = GetVariable("REDIS_TEST_SOURCE");
+        if (configured is Program or Docker or Garnet)
+            return configured;
+        if (configured is not null)
+            throw new InvalidOperationException($"REDIS_TEST_SOURCE is '{configured}'; it must be {Program}, {Docker} or {Garnet}.");
+        if (ConfiguredImage is not null)
+            return Docker;
+        if (FindProgram() is not null)
+            return Program;
 
-    private static string? FindProgram() => (GetVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-        .Concat(DefaultFolders).Select(folder => Path.Combine(folder, Program)).FirstOrDefault(File.Exists);
+        var isDockerAvailable = await DockerWorksAsync();
+        return isDockerAvailable ? Docker : Garnet;
+    }
+
+    private static string? FindProgram() => (GetVariable("PATH") ?? "")
+        .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
+        .Concat(DefaultFolders)
+        .Select(folder => Path.Combine(folder, Program))
+        .FirstOrDefault(File.Exists);
 
     // A running daemon might support only Windows containers or be unable to pull the image, so try to start a container.
     private static async Task<bool> DockerWorksAsync()

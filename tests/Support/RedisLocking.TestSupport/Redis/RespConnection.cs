@@ -11,7 +11,8 @@ public sealed class RespConnection : IAsyncDisposable
     private readonly NetworkStream _stream;
     private readonly TimeSpan _deadline;
     private readonly byte[] _buffer = new byte[4096];
-    private int _read, _filled;
+    private int _read;
+    private int _filled;
 
     private RespConnection(NetworkStream stream, TimeSpan deadline)
     {
@@ -101,7 +102,7 @@ public sealed class RespConnection : IAsyncDisposable
                     items.Add(await ReadReplyAsync(cancellationToken));
                 return new RedisReply { Items = items };
             default:
-                throw new InvalidDataException($"'{line}' is no reply of RESP 2.");
+                throw new InvalidDataException($"'{line}' is not a valid RESP2 reply.");
         }
     }
 
@@ -123,8 +124,15 @@ public sealed class RespConnection : IAsyncDisposable
         return bytes;
     }
 
-    private ValueTask<byte> ReadByteAsync(CancellationToken cancellationToken) =>
-        _read < _filled ? new ValueTask<byte>(_buffer[_read++]) : FillAsync(cancellationToken);
+    private ValueTask<byte> ReadByteAsync(CancellationToken cancellationToken)
+    {
+        if (_read >= _filled)
+            return FillAsync(cancellationToken);
+
+        var value = _buffer[_read];
+        _read++;
+        return new ValueTask<byte>(value);
+    }
 
     private async ValueTask<byte> FillAsync(CancellationToken cancellationToken)
     {

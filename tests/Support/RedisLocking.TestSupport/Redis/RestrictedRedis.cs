@@ -40,9 +40,11 @@ public sealed class RestrictedRedis : IAsyncDisposable
     /// <param name="prefixes">The prefixes of the product's keys and channels.</param>
     public async Task<IReadOnlyList<string>> GetDenialsAsync(params string[] prefixes)
     {
-        var log = (await Administrator.SendAsync("ACL", "LOG")).Items.Select(entry => entry.ToString());
-        return [.. log.Where(entry => entry.Contains("lua", StringComparison.Ordinal)
-            || prefixes.Any(prefix => entry.Contains(prefix, StringComparison.Ordinal)))];
+        var log = await Administrator.SendAsync("ACL", "LOG");
+        return [.. log.Items.Select(entry => entry.ToString()).Where(IsRelevant)];
+
+        bool IsRelevant(string entry) =>
+            entry.Contains("lua", StringComparison.Ordinal) || prefixes.Any(prefix => entry.Contains(prefix, StringComparison.Ordinal));
     }
 
     /// <summary>Stops the server.</summary>

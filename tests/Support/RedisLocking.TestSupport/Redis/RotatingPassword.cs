@@ -39,10 +39,14 @@ public sealed class RotatingPassword : IDisposable
     /// <summary>Changes the password. Open connections remain authenticated.</summary>
     public async Task ChangeAsync()
     {
-        var next = $"pass,word {++_version}";
+        _version++;
+        var next = $"pass,word {_version}";
         await AcceptOnlyAsync(next);
-        await File.WriteAllTextAsync($"{FilePath}.{_version}", next + "\n");
-        File.Move(File.CreateSymbolicLink($"{FilePath}.next", $"{FilePath}.{_version}").FullName, FilePath, overwrite: true);
+
+        var versionPath = $"{FilePath}.{_version}";
+        await File.WriteAllTextAsync(versionPath, next + "\n");
+        var link = File.CreateSymbolicLink($"{FilePath}.next", versionPath);
+        File.Move(link.FullName, FilePath, overwrite: true);
         _current = next;
     }
 

@@ -24,7 +24,11 @@ internal sealed class RunningGarnetServer(int port, string error) : IRunningServ
 
     public string Log => error;
 
-    public static async Task<RunningGarnetServer> StartAsync(int port) => new(port, await SendAsync($"start {port}"));
+    public static async Task<RunningGarnetServer> StartAsync(int port)
+    {
+        var error = await SendAsync($"start {port}");
+        return new(port, error);
+    }
 
     public void Pause() => Assert.Skip(RedisSource.NeedsRealRedis);
 
@@ -38,7 +42,8 @@ internal sealed class RunningGarnetServer(int port, string error) : IRunningServ
         try
         {
             await Host.Value.StandardInput.WriteLineAsync(command);
-            return await Host.Value.StandardOutput.ReadLineAsync().WaitAsync(TestTimeouts.LongOperation) ?? "The Garnet host has exited. See its standard error output.";
+            var response = await Host.Value.StandardOutput.ReadLineAsync().WaitAsync(TestTimeouts.LongOperation);
+            return response ?? "The Garnet host has exited. See its standard error output.";
         }
         finally
         {

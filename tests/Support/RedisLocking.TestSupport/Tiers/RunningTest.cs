@@ -20,6 +20,12 @@ public static class RunningTest
             throw new InvalidOperationException($"This test {action}, so its class or its method needs the attribute [Tier.{tier}].");
     }
 
-    internal static bool IsAtLeast(TestTier tier) =>
-        Traits is not { } traits || (traits.TryGetValue(TierAttribute.Trait, out var declared) && declared.Any(name => Enum.Parse<TestTier>(name) >= tier));
+    internal static bool IsAtLeast(TestTier tier)
+    {
+        // Code that runs outside a test isn't restricted.
+        if (Traits is not { } traits)
+            return true;
+
+        return traits.TryGetValue(TierAttribute.Trait, out var declared) && declared.Any(name => Enum.Parse<TestTier>(name) >= tier);
+    }
 }

@@ -10,7 +10,8 @@ public sealed record ReferenceSchedule(string Expression, bool IsInterval, Func<
 /// <summary>A test oracle that finds occurrences by checking the local time of every minute in 2027 and 2028.</summary>
 public sealed class ScheduleOracle
 {
-    private const int MinutesPerDay = 24 * 60, Days = 731;
+    private const int MinutesPerDay = 24 * 60;
+    private const int Days = 365 + 366;
 
     // The UTC offset, in minutes, at each minute.
     private readonly int[] _offsets = new int[Days * MinutesPerDay];
@@ -28,7 +29,7 @@ public sealed class ScheduleOracle
 
     public static DateTimeOffset End { get; } = Start.AddDays(Days).AddMinutes(-1);
 
-    /// <summary>Clocks change between 22:00 and 04:00, by 30 minutes to 2 hours, and mostly on a Sunday.</summary>
+    /// <summary>Gets schedules that are affected by clock changes, which occur between 22:00 and 04:00, by 30 minutes to 2 hours, mostly on Sundays.</summary>
     public static IReadOnlyList<ReferenceSchedule> Schedules { get; } =
     [
         new("0 * * * *", IsInterval: true, (_, minute) => minute == 0),
@@ -60,7 +61,9 @@ public sealed class ScheduleOracle
             var changes = Enumerable.Range(0, hourly.Length).Where(hour => hour == 0 || hourly[hour] != hourly[hour - 1]);
 
             // Ireland has the same offsets as Britain, but defines winter time as the adjustment.
-            if (seen.Add($"{zone.BaseUtcOffset} {zone.IsDaylightSavingTime(Start)} {string.Join(' ', changes.Select(hour => (hour, hourly[hour])))}"))
+            var changeList = string.Join(' ', changes.Select(hour => (hour, hourly[hour])));
+            var signature = $"{zone.BaseUtcOffset} {zone.IsDaylightSavingTime(Start)} {changeList}";
+            if (seen.Add(signature))
                 yield return new ScheduleOracle(zone, hourly);
         }
     }
@@ -79,14 +82,19 @@ public sealed class ScheduleOracle
 
             // This loop runs more than once when clocks go forward.
             while (latestLocalMinute < localMinute)
-                isDue |= Matches(++latestLocalMinute);
+            {
+                latestLocalMinute++;
+                isDue |= Matches(latestLocalMinute);
+            }
+
             if (isDue)
                 found.Add(Start.AddMinutes(minute));
         }
 
         return found;
 
-        bool Matches(int localMinute) => times[(localMinute + MinutesPerDay) % MinutesPerDay] && (schedule.MatchesDay?.Invoke(Start.DateTime.AddMinutes(localMinute)) ?? true);
+        bool Matches(int localMinute) =>
+            times[(localMinute + MinutesPerDay) % MinutesPerDay] && (schedule.MatchesDay?.Invoke(Start.DateTime.AddMinutes(localMinute)) ?? true);
     }
 
     private static int OffsetAt(TimeZoneInfo zone, int minute) => (int)zone.GetUtcOffset(Start.AddMinutes(minute)).TotalMinutes;

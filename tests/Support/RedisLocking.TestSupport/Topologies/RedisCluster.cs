@@ -12,7 +12,8 @@ public sealed class RedisCluster : IAsyncDisposable
     private static readonly TimeSpan FailoverRetryInterval = TimeSpan.FromSeconds(10);
 
     // The short timeout is used only while a test waits for a failover, so that a busy machine isn't mistaken for a node failure.
-    private static readonly TimeSpan ShortNodeTimeout = TimeSpan.FromSeconds(2), LongNodeTimeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ShortNodeTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LongNodeTimeout = TimeSpan.FromMinutes(1);
 
     private readonly List<RedisServer> _nodes = [];
     private readonly Dictionary<RedisServer, string> _ids = [];
@@ -80,6 +81,8 @@ public sealed class RedisCluster : IAsyncDisposable
     public async Task<RedisServer> GetPrimaryAsync(int slot)
     {
         var ranges = await GetRunningNode().CliAsync("CLUSTER", "SLOTS");
+
+        // Each range is an array of the first slot, the last slot, and the primary as [host, port, ID].
         var range = ranges.Items.Single(entry => entry.Items[0].Number <= slot && slot <= entry.Items[1].Number);
         return _nodes.Single(node => node.Port == range.Items[2].Items[1].Number);
     }
@@ -90,7 +93,11 @@ public sealed class RedisCluster : IAsyncDisposable
         // After a failover, a primary discovers its new replica only through gossip.
         RedisReply replicas = null!;
         await Eventually.BecomesTrueAsync(
-            async () => (replicas = await primary.CliAsync("CLUSTER", "REPLICAS", _ids[primary])).Items.Count > 0,
+            async () =>
+            {
+                replicas = await primary.CliAsync("CLUSTER", "REPLICAS", _ids[primary]);
+                return replicas.Items.Count > 0;
+            },
             "a primary knows its replica");
         var id = replicas.Texts.Single()!.Split(' ')[0];
         return _nodes.Single(node => _ids[node] == id);
@@ -129,7 +136,11 @@ public sealed class RedisCluster : IAsyncDisposable
         var replica = await GetReplicaAsync(primary);
         var previousTimeout = _nodeTimeout;
         await primary.KillAsync();
-        await (immediate ? replica.CliAsync("CLUSTER", "FAILOVER", "TAKEOVER") : SetNodeTimeoutAsync(ShortNodeTimeout));
+        if (immediate)
+            await replica.CliAsync("CLUSTER", "FAILOVER", "TAKEOVER");
+        else
+            await SetNodeTimeoutAsync(ShortNodeTimeout);
+
         await WaitForPromotionAsync(replica);
         await SetNodeTimeoutAsync(previousTimeout);
         return replica;
@@ -161,8 +172,8 @@ public sealed class RedisCluster : IAsyncDisposable
         var count = 0L;
         foreach (var node in _nodes)
         {
-            var line = (await node.CliAsync("INFO", "errorstats")).Text!.Split("\r\n")
-                .FirstOrDefault(line => line.StartsWith(Prefix, StringComparison.Ordinal));
+            var statistics = await node.CliAsync("INFO", "errorstats");
+            var line = statistics.Text!.Split("\r\n").FirstOrDefault(line => line.StartsWith(Prefix, StringComparison.Ordinal));
             count += line is null ? 0 : long.Parse(line[Prefix.Length..], CultureInfo.InvariantCulture);
         }
 
@@ -188,7 +199,8 @@ public sealed class RedisCluster : IAsyncDisposable
             ],
         });
         _nodes.Add(node);
-        _ids.Add(node, (await node.CliAsync("CLUSTER", "MYID")).Text!);
+        var id = await node.CliAsync("CLUSTER", "MYID");
+        _ids.Add(node, id.Text!);
     }
 
     private async Task SetNodeTimeoutAsync(TimeSpan timeout)
@@ -228,7 +240,11 @@ public sealed class RedisCluster : IAsyncDisposable
         foreach (var replica in _nodes.Skip(_primaries))
             await Eventually.BecomesTrueAsync(() => replica.HasRoleAsync("slave"), "a replica follows its primary", TestTimeouts.LongOperation);
         await WaitForAllNodesAsync("every node has discovered every replica", async node =>
-            (await node.CliAsync("CLUSTER", "NODES")).Text!.Split('\n').Count(line => line.Contains("slave")) == _nodes.Count - _primaries);
+        {
+            var nodes = await node.CliAsync("CLUSTER", "NODES");
+            var replicaCount = nodes.Text!.Split('\n').Count(line => line.Contains("slave"));
+            return replicaCount == _nodes.Count - _primaries;
+        });
     }
 
     private async Task WaitForPromotionAsync(RedisServer replica)
@@ -236,8 +252,13 @@ public sealed class RedisCluster : IAsyncDisposable
         await Eventually.BecomesTrueAsync(() => replica.HasRoleAsync("master"), "a replica was promoted", TestTimeouts.LongOperation);
         await WaitForAllNodesAsync("every node that runs knows the new primary", async node =>
         {
-            var line = (await node.CliAsync("CLUSTER", "NODES")).Text!.Split('\n').Single(entry => entry.StartsWith(_ids[replica], StringComparison.Ordinal));
-            return line.Contains("master") && RedisInfo.Fields(await node.CliAsync("CLUSTER", "INFO"))["cluster_state"] == "ok";
+            var nodes = await node.CliAsync("CLUSTER", "NODES");
+            var line = nodes.Text!.Split('\n').Single(entry => entry.StartsWith(_ids[replica], StringComparison.Ordinal));
+            if (!line.Contains("master"))
+                return false;
+
+            var info = await node.CliAsync("CLUSTER", "INFO");
+            return RedisInfo.Fields(info)["cluster_state"] == "ok";
         });
     }
 

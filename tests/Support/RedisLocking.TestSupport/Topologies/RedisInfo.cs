@@ -29,7 +29,11 @@ public static class RedisInfo
     }
 
     /// <summary>Returns the Redis version that the server reports. Valkey reports the version that it's compatible with.</summary>
-    public static async Task<Version> VersionAsync(this RedisServer server) => Version.Parse(Fields(await server.CliAsync("INFO", "server"))["redis_version"]);
+    public static async Task<Version> VersionAsync(this RedisServer server)
+    {
+        var info = await server.CliAsync("INFO", "server");
+        return Version.Parse(Fields(info)["redis_version"]);
+    }
 
     /// <summary>Parses the <c>name:value</c> lines of an INFO or CLUSTER INFO reply.</summary>
     public static Dictionary<string, string> Fields(RedisReply reply) =>

@@ -12,7 +12,8 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     /// <summary>The service name that the Sentinels use for the primary.</summary>
     public const string ServiceName = "locking";
 
-    private static readonly TimeSpan ShortDownAfter = TimeSpan.FromSeconds(1), LongDownAfter = TimeSpan.FromHours(1);
+    private static readonly TimeSpan ShortDownAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongDownAfter = TimeSpan.FromHours(1);
 
     private readonly List<RedisServer> _servers = [];
     private readonly List<RedisServer> _sentinels = [];
@@ -78,12 +79,14 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     public async Task FailoverAsync(Func<Task> unreplicated)
     {
         var replicas = _servers.Where(server => server != Primary).ToList();
-        replicas.ForEach(replica => replica.Pause());
+        foreach (var replica in replicas)
+            replica.Pause();
         await Primary.CliAsync("CLIENT", "KILL", "TYPE", "replica");
         await unreplicated();
         var failed = Primary;
         await failed.KillAsync();
-        replicas.ForEach(replica => replica.Resume());
+        foreach (var replica in replicas)
+            replica.Resume();
         await WaitForFailoverAsync(failed);
     }
 
@@ -127,8 +130,15 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     {
         RedisServer? promoted = null;
         await Eventually.BecomesTrueAsync(
-            async () => (promoted = await GetReportedPrimaryAsync()) is { } named && named != previous && await named.HasRoleAsync("master"),
-            "Sentinels promoted a replica", TestTimeouts.LongOperation);
+            async () =>
+            {
+                promoted = await GetReportedPrimaryAsync();
+                if (promoted is null || promoted == previous)
+                    return false;
+                return await promoted.HasRoleAsync("master");
+            },
+            "Sentinels promoted a replica",
+            TestTimeouts.LongOperation);
         _primary = _servers.IndexOf(promoted!);
     }
 
@@ -137,7 +147,8 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     {
         using var seen = new CancellationTokenSource();
         var watching = _servers.Where(server => server != Primary).Select(server => WatchAsync(server, seen.Token)).ToList();
-        var first = await await Task.WhenAny(watching).WaitAsync(TestTimeouts.LongOperation);
+        var completed = await Task.WhenAny(watching).WaitAsync(TestTimeouts.LongOperation);
+        var first = await completed;
         await seen.CancelAsync();
         return first;
     }
@@ -165,12 +176,9 @@ public sealed class RedisWithSentinels : IAsyncDisposable
             common = [.. common, "--masterauth", _password];
         _servers.Add(await RedisServer.StartAsync(new RedisServerOptions { Password = _password, ExtraArguments = common }));
         var primary = Format(Primary.Port);
+        var replicaOptions = new RedisServerOptions { Password = _password, ExtraArguments = [.. common, "--replicaof", "127.0.0.1", primary] };
         for (var replica = 0; replica < 2; replica++)
-            _servers.Add(await RedisServer.StartAsync(new RedisServerOptions
-            {
-                Password = _password,
-                ExtraArguments = [.. common, "--replicaof", "127.0.0.1", primary],
-            }));
+            _servers.Add(await RedisServer.StartAsync(replicaOptions));
         foreach (var replica in _servers.Skip(1))
             await Eventually.BecomesTrueAsync(() => replica.HasRoleAsync("slave"), "a replica follows its primary", TestTimeouts.LongOperation);
     }
@@ -192,7 +200,10 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         for (var sentinel = 0; sentinel < 3; sentinel++)
             _sentinels.Add(await RedisServer.StartAsync(options));
         foreach (var sentinel in _sentinels)
-            await Eventually.BecomesTrueAsync(() => HasDiscoveredAllAsync(sentinel), "a Sentinel knows the others and the replicas", TestTimeouts.LongOperation);
+        {
+            await Eventually.BecomesTrueAsync(
+                () => HasDiscoveredAllAsync(sentinel), "a Sentinel knows the others and the replicas", TestTimeouts.LongOperation);
+        }
     }
 
     // A Sentinel closes a server's client connections when it promotes the server, so reconnect after a failure.
@@ -206,7 +217,8 @@ public sealed class RedisWithSentinels : IAsyncDisposable
                 while (true)
                 {
                     var polledAt = Stopwatch.GetTimestamp();
-                    if ((await connection.SendAsync("ROLE")).Items[0].Text == "master")
+                    var role = await connection.SendAsync("ROLE");
+                    if (role.Items[0].Text == "master")
                         return (replica, polledAt);
                     await Task.Delay(1, cancellationToken);
                 }
@@ -226,7 +238,8 @@ public sealed class RedisWithSentinels : IAsyncDisposable
 
     private async Task<bool> IsSettledAsync()
     {
-        _primary = _servers.IndexOf((await GetReportedPrimaryAsync())!);
+        var reported = await GetReportedPrimaryAsync();
+        _primary = _servers.IndexOf(reported!);
         foreach (var sentinel in _sentinels)
         {
             var known = RedisInfo.Pairs(await sentinel.CliAsync("SENTINEL", "MASTER", ServiceName));

@@ -29,7 +29,9 @@ public sealed class SingleEndpointRedis : IAsyncDisposable
     /// <summary>Starts both servers and waits until the replica is in sync.</summary>
     public static async Task<SingleEndpointRedis> StartAsync()
     {
-        var redis = new SingleEndpointRedis(await RedisServer.StartAsync(Options), await RedisServer.StartAsync(Options));
+        var primary = await RedisServer.StartAsync(Options);
+        var replica = await RedisServer.StartAsync(Options);
+        var redis = new SingleEndpointRedis(primary, replica);
         await FollowAsync(redis.InitialReplica, redis.InitialPrimary);
         return redis;
     }
@@ -53,7 +55,7 @@ public sealed class SingleEndpointRedis : IAsyncDisposable
     public async Task FailoverWithStaleReplicaAsync()
     {
         await FailoverAsync();
-        await InitialPrimary.CliAsync("CONFIG", "SET", "masterauth", "refused");
+        await InitialPrimary.CliAsync("CONFIG", "SET", "masterauth", "wrong-password");
         await InitialReplica.CliAsync("CLIENT", "KILL", "TYPE", "replica");
     }
 

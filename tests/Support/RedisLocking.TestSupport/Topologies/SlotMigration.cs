@@ -5,10 +5,12 @@ namespace RedisLocking.TestSupport;
 /// <summary>Represents the migration of a hash slot from one primary to another.</summary>
 public sealed class SlotMigration
 {
-    private const string BatchSize = "100", TimeoutMilliseconds = "10000";
+    private const string BatchSize = "100";
+    private const string TimeoutMilliseconds = "10000";
 
     private readonly string _slot;
-    private readonly RedisServer _from, _to;
+    private readonly RedisServer _from;
+    private readonly RedisServer _to;
     private readonly string _toId;
 
     internal SlotMigration(int slot, RedisServer from, RedisServer to, string toId)

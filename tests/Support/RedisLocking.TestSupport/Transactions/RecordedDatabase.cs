@@ -5,8 +5,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RedisLocking.TestSupport;
 
 /// <summary>A fake database that records the steps of its fenced transactions and stores their responses only on commit.</summary>
-/// <param name="answers">The store for committed responses.</param>
-internal sealed class RecordedDatabase(IAnswerStore answers) : IAnswerStore
+/// <param name="responseStore">The store for committed responses.</param>
+internal sealed class RecordedDatabase(IAnswerStore responseStore) : IAnswerStore
 {
     private readonly ConcurrentQueue<string> _steps = new();
 
@@ -36,20 +36,20 @@ internal sealed class RecordedDatabase(IAnswerStore answers) : IAnswerStore
         ReadOnlyMemory<byte> request,
         TimeSpan keepFor,
         CancellationToken cancellationToken = default) =>
-        answers.BeginAsync(name, token, request, keepFor, cancellationToken);
+        responseStore.BeginAsync(name, token, request, keepFor, cancellationToken);
 
-    public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default) => answers.FindAsync(name, cancellationToken);
+    public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default) => responseStore.FindAsync(name, cancellationToken);
 
     public async ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
     {
         await StepAsync("store");
-        return await answers.KeepAsync(answer, cancellationToken);
+        return await responseStore.KeepAsync(answer, cancellationToken);
     }
 
     public async Task<TResult> RunAsync<TResult>(string prefix, Func<IFencedTransaction, Task<TResult>> work)
     {
         await StepAsync($"{prefix}begin");
-        var transaction = new Transaction(this, prefix, answers);
+        var transaction = new Transaction(this, prefix, responseStore);
         try
         {
             return await work(transaction);
@@ -61,7 +61,7 @@ internal sealed class RecordedDatabase(IAnswerStore answers) : IAnswerStore
         }
     }
 
-    private sealed class Transaction(RecordedDatabase database, string prefix, IAnswerStore answers) : IFencedTransaction
+    private sealed class Transaction(RecordedDatabase database, string prefix, IAnswerStore responseStore) : IFencedTransaction
     {
         private AnswerToKeep? _response;
 
@@ -83,7 +83,7 @@ internal sealed class RecordedDatabase(IAnswerStore answers) : IAnswerStore
         {
             await database.StepAsync($"{prefix}commit");
             if (_response is not null)
-                await answers.KeepAsync(_response);
+                await responseStore.KeepAsync(_response);
             IsCommitted = true;
             if (database.Before.TryGetValue("reply", out var reply))
                 await reply();
@@ -102,7 +102,7 @@ internal sealed class FencedAttribute(string? database = null) : Attribute, IFen
         _ = services.GetService<RecordedDatabase>() ?? throw new InvalidOperationException("Register the database.");
 
     public void CheckAnswerStore(IServiceProvider services, IAnswerStore answers) =>
-        _ = answers as RecordedDatabase ?? throw new InvalidOperationException("Its answers are not read.");
+        _ = answers as RecordedDatabase ?? throw new InvalidOperationException("Its stored responses are not read.");
 
     public Task<TResult> RunAsync<TResult>(
         IServiceProvider services,

@@ -9,7 +9,8 @@ internal static partial class ScriptWrapper
     private static readonly ConcurrentDictionary<string, string> Files = [];
 
     /// <summary>Returns a Lua statement that adds the rule in a file. The file receives the arguments as <c>...</c>.</summary>
-    public static string Rule(string file, params string[] arguments) => $"send = (function(...) {ReadAsSingleLine(file)} end)({string.Join(", ", arguments)});";
+    public static string Rule(string file, params string[] arguments) =>
+        $"send = (function(...) {ReadAsSingleLine(file)} end)({string.Join(", ", arguments)});";
 
     /// <summary>Returns a Lua table that has the specified strings as keys.</summary>
     public static string ToLuaSet(IEnumerable<string> values) => $"{{ {string.Join(", ", values.Select(text => $"['{text}'] = true"))} }}";
@@ -32,7 +33,8 @@ internal static partial class ScriptWrapper
     private static string ReadAsSingleLine(string file) => Files.GetOrAdd(file, static file =>
     {
         using var reader = new StreamReader(typeof(ScriptWrapper).Assembly.GetManifestResourceStream(file)!);
-        return string.Join(' ', reader.ReadToEnd().Split('\n', StringSplitOptions.TrimEntries).Where(line => !line.StartsWith("--", StringComparison.Ordinal)));
+        var lines = reader.ReadToEnd().Split('\n', StringSplitOptions.TrimEntries);
+        return string.Join(' ', lines.Where(line => !line.StartsWith("--", StringComparison.Ordinal)));
     });
 
     // Scripts can also call the function through a local variable named "call".

@@ -130,10 +130,18 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
         ];
 
     /// <summary>Gets the profile for contract tests, which <c>REDIS_TEST_PROFILE</c> specifies. The default is <see cref="Standalone"/>.</summary>
-    public static VendorProfile Selected => Environment.GetEnvironmentVariable("REDIS_TEST_PROFILE") is { Length: > 0 } name
-        ? All.FirstOrDefault(profile => profile.Name == name)
-            ?? throw new InvalidOperationException($"There is no profile '{name}'. The profiles are: {string.Join(", ", All)}.")
-        : Standalone;
+    public static VendorProfile Selected
+    {
+        get
+        {
+            var name = Environment.GetEnvironmentVariable("REDIS_TEST_PROFILE");
+            if (string.IsNullOrEmpty(name))
+                return Standalone;
+
+            return All.FirstOrDefault(profile => profile.Name == name)
+                ?? throw new InvalidOperationException($"There is no profile '{name}'. The profiles are: {string.Join(", ", All)}.");
+        }
+    }
 
     /// <summary>Gets a value indicating whether the keys of one call must be in the same hash slot.</summary>
     public bool HasSlots => Topology != VendorTopology.OneServer || Rules.Contains(OneSlotForEachCall) || Rules.Contains(OneTagForEachCall);

@@ -43,7 +43,11 @@ public sealed class VendorRedis : IAsyncDisposable
         var vendor = new VendorRedis(profile);
         try
         {
-            await (profile.Topology == VendorTopology.OneServer ? vendor.StartServerAsync(withReplicas) : vendor.StartClusterAsync(withReplicas));
+            if (profile.Topology == VendorTopology.OneServer)
+                await vendor.StartServerAsync(withReplicas);
+            else
+                await vendor.StartClusterAsync(withReplicas);
+
             vendor.StartProxies();
             return vendor;
         }
@@ -82,7 +86,11 @@ public sealed class VendorRedis : IAsyncDisposable
 
         for (var index = 0; index < _primaries.Count; index++)
         {
-            await (_cluster?.SwitchOverAsync(_primaries[index]) ?? SwitchOverAsync(_primaries[index], _replicas[index]));
+            if (_cluster is not null)
+                await _cluster.SwitchOverAsync(_primaries[index]);
+            else
+                await SwitchOverAsync(_primaries[index], _replicas[index]);
+
             (_primaries[index], _replicas[index]) = (_replicas[index], _primaries[index]);
         }
 

@@ -79,7 +79,8 @@ public sealed partial class VendorRule
         {
             if (call is { IsInTransaction: false, Name: "DEL" or "EXISTS" or "MGET" or "MSET" or "TOUCH" or "UNLINK" })
                 return null;
-            if (call.TransactionKeys.Concat(call.Keys).DistinctBy(getShard).Take(2).ToArray() is not [var first, var other])
+            var keysOnDistinctShards = call.TransactionKeys.Concat(call.Keys).DistinctBy(getShard).Take(2).ToArray();
+            if (keysOnDistinctShards is not [var first, var other])
                 return null;
 
             return $"CROSSSLOT Keys in request don't hash to the same slot (command='{call.Name}', first-key='{first}', violating-key='{other}')"
@@ -87,7 +88,8 @@ public sealed partial class VendorRule
         },
     };
 
-    private static string CreateRejectionRule(string[] commands, string error) => ScriptWrapper.Rule("refuse.lua", ScriptWrapper.ToLuaSet(commands), $"'{error}'");
+    private static string CreateRejectionRule(string[] commands, string error) =>
+        ScriptWrapper.Rule("refuse.lua", ScriptWrapper.ToLuaSet(commands), $"'{error}'");
 
     // Dragonfly looks for its flags only at the start of the text (DeduceParams in src/server/script_mgr.cc).
     [GeneratedRegex(@"^\s*--!df flags=(?<flags>\S*)\s")]

@@ -7,7 +7,8 @@ namespace RedisLocking.TestWorker.Campaign;
 internal static class Backlog
 {
     // With one token per waiter, 40 turns per second on each mutex reserve more than the one million tokens per second that the clock provides.
-    private const int Mutexes = 12, CallersPerMutex = 2048;
+    private const int Mutexes = 12;
+    private const int CallersPerMutex = 2048;
 
     // This is longer than LocalPassBudget, so each turn needs new tokens.
     private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(3);
@@ -15,7 +16,9 @@ internal static class Backlog
 
     public static Task RunAsync(ILockProvider locks, string prefix, TimeSpan ttl)
     {
-        var mutexes = Enumerable.Range(0, Mutexes).Select(number => WorkerLocks.Create(locks, "mutex", FormattableString.Invariant($"{prefix}{number}"), ttl)).ToList();
+        var mutexes = Enumerable.Range(0, Mutexes)
+            .Select(number => WorkerLocks.Create(locks, "mutex", FormattableString.Invariant($"{prefix}{number}"), ttl))
+            .ToList();
         return Task.WhenAll(Enumerable.Range(0, CallersPerMutex).SelectMany(_ => mutexes).Select(CallAsync));
     }
 

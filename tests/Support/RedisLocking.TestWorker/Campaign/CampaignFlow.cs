@@ -28,15 +28,20 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
     /// <summary>Repeatedly acquires one lock until <paramref name="stop"/> completes.</summary>
     public async Task RepeatAsync(WorkerProvider provider, LockChoice choice, Task stop)
     {
-        for (; !stop.IsCompleted; await Task.Delay(RetryInterval))
+        while (!stop.IsCompleted)
+        {
             await AcquireAndReleaseAsync(provider, choice, RetryInterval, CancellationToken.None);
+            await Task.Delay(RetryInterval);
+        }
+
         await _released;
     }
 
     /// <summary>Acquires, holds and releases once.</summary>
     public async Task AcquireAndReleaseAsync(WorkerProvider provider, LockChoice choice, TimeSpan wait, CancellationToken cancellation)
     {
-        if (await AcquireAsync(provider, choice, wait, cancellation) is not { } held)
+        var held = await AcquireAsync(provider, choice, wait, cancellation);
+        if (held is null)
             return;
 
         await UseAsync(held, choice);
@@ -63,14 +68,16 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
         () => choice.CreateLock(provider).TryAcquireAsync(wait, cancellation),
         failure => provider.IsClosedError(failure) || (choice.InSession && failure is LockLostException or ObjectDisposedException));
 
-    private async Task<HeldLease?> AttemptAsync(IReadOnlyList<LockChoicePart> parts, TimeSpan wait, Func<ValueTask<ILockLease?>> acquire, Predicate<Exception> isDocumented)
+    private async Task<HeldLease?> AttemptAsync(
+        IReadOnlyList<LockChoicePart> parts, TimeSpan wait, Func<ValueTask<ILockLease?>> acquire, Predicate<Exception> isDocumented)
     {
         var requestedAt = EventLog.Now;
         int[] attemptIds = [.. parts.Select(part => log.Requested(requestedAt, part, wait))];
         var outcome = "refused";
         try
         {
-            if (await acquire() is { } lease)
+            var lease = await acquire();
+            if (lease is not null)
                 return new HeldLease(log, watch, parts, attemptIds, lease);
         }
         catch (Exception failure) when (failure is LockUnavailableException or OperationCanceledException || isDocumented(failure))
@@ -117,7 +124,10 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
             await WorkAsync(held);
 
         // Sometimes write without checking the lease. Fencing tokens must protect against such a holder.
-        if (random.Next(4) == 0 || held.LogIfHeld("kept"))
+        var canWrite = random.Next(4) == 0;
+        if (!canWrite)
+            canWrite = held.LogIfHeld("kept");
+        if (canWrite)
             await held.WriteAsync(register);
     }
 
@@ -130,8 +140,20 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
 
         // Checking an expired lease cancels its Lost token. Only a holder that doesn't check can verify that the token is canceled automatically.
         var checksLease = random.Next(2) == 0;
-        bool IsHeld() => !held.IsWatched || (checksLease && watch.CanCheckLeases) ? held.LogIfHeld("kept") : held.IsHeldAccordingToCallbacks;
-        while ((watch.HoldUntilLost || TimeProvider.System.GetElapsedTime(held.GrantedAt) < hold) && IsHeld())
+        while (watch.HoldUntilLost || TimeProvider.System.GetElapsedTime(held.GrantedAt) < hold)
+        {
+            var queriesLease = !held.IsWatched || (checksLease && watch.CanCheckLeases);
+            if (queriesLease)
+            {
+                if (!held.LogIfHeld("kept"))
+                    return;
+            }
+            else if (!held.IsHeldAccordingToCallbacks)
+            {
+                return;
+            }
+
             await Task.Delay(random.Next(1, 20));
+        }
     }
 }

@@ -65,7 +65,11 @@ internal static class CampaignWorker
 
         // Set the hold-off to exactly the lease TTL, so that the campaign detects a hold-off that expires too early.
         if (options.IsHeldOff)
-            (settings.RestartHoldOff, settings.Ttl) = (options.Ttl, options.Ttl);
+        {
+            settings.RestartHoldOff = options.Ttl;
+            settings.Ttl = options.Ttl;
+        }
+
         if (options.IsQuorum)
         {
             settings.Quorum = options.ConnectionString.Split(';');

@@ -52,8 +52,9 @@ internal sealed class Commands(
             case ["ttls", var prefix]:
                 Probe(prefix, () => ManyTtls.RunAsync(providers, createFlow(0), prefix, options));
                 break;
-            case ["keep", var name, var how]:
-                Start(() => createFlow(0).RepeatAsync(providers.Current, LockChoice.One("mutex", name, options.Ttl) with { InSession = how == "session" }, healed));
+            case ["keep", var name, var mode]:
+                var choice = LockChoice.One("mutex", name, options.Ttl) with { InSession = mode == "session" };
+                Start(() => createFlow(0).RepeatAsync(providers.Current, choice, healed));
                 break;
             case ["replace", var delay]:
                 _running.Add(LogFailureAsync(providers.ReplaceAsync(Milliseconds(delay))));

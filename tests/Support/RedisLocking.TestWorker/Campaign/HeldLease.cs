@@ -75,7 +75,7 @@ internal sealed class HeldLease
             await register.WriteAsync(part.Name, lease.FencingToken);
     }
 
-    /// <summary>Logs the start of the release. Call this method before the lease is disposed or released.</summary>
+    /// <summary>Logs the start of the release, which must precede disposing or releasing the lease.</summary>
     public void BeginRelease()
     {
         Unwatch();
@@ -88,7 +88,8 @@ internal sealed class HeldLease
         string outcome;
         try
         {
-            outcome = await Lease.ReleaseAsync() ? "ours" : "not-ours";
+            var wasHeld = await Lease.ReleaseAsync();
+            outcome = wasHeld ? "ours" : "not-ours";
         }
         catch (LockUnavailableException)
         {

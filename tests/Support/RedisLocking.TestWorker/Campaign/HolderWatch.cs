@@ -69,7 +69,8 @@ internal sealed class HolderWatch
     public void Starve(TimeSpan duration)
     {
         using var blocked = new BlockedPool();
-        for (var started = EventLog.Now; TimeProvider.System.GetElapsedTime(started) < duration; Thread.Sleep(5))
+        var started = EventLog.Now;
+        while (TimeProvider.System.GetElapsedTime(started) < duration)
         {
             foreach (var (attemptId, (_, lost)) in _held)
             {
@@ -78,23 +79,30 @@ internal sealed class HolderWatch
                 if (!lost.IsCancellationRequested)
                     _log.LogEvent("kept", at, attemptId);
             }
+
+            Thread.Sleep(5);
         }
     }
 
     private void Watch()
     {
-        for (var rounds = new Queue<long>(); ; Thread.Sleep(RoundInterval))
+        var rounds = new Queue<long>();
+        while (true)
         {
             rounds.Enqueue(EventLog.Now);
-            if (rounds.Count <= GraceRounds)
-                continue;
+            if (rounds.Count > GraceRounds)
+                LogLeasesHeldAt(rounds.Dequeue());
 
-            var at = rounds.Dequeue();
-            foreach (var (attemptId, (since, _)) in _held)
-            {
-                if (since < at)
-                    _log.LogEvent("kept", at, attemptId);
-            }
+            Thread.Sleep(RoundInterval);
+        }
+    }
+
+    private void LogLeasesHeldAt(long at)
+    {
+        foreach (var (attemptId, (since, _)) in _held)
+        {
+            if (since < at)
+                _log.LogEvent("kept", at, attemptId);
         }
     }
 }

@@ -19,14 +19,19 @@ internal sealed record LockChoice(params IReadOnlyList<LockChoicePart> Parts)
     /// <summary>Gets a value indicating whether the lock belongs to <see cref="Probes"/> and is released immediately.</summary>
     public bool IsProbe { get; init; }
 
-    public static LockChoice One(string kind, string name, TimeSpan ttl) => new(new LockChoicePart(name, kind, new LeaseOptions { Ttl = ttl }));
+    public static LockChoice One(string kind, string name, TimeSpan ttl) =>
+        new(new LockChoicePart(name, kind, new LeaseOptions { Ttl = ttl }));
 
     /// <summary>Creates the lock on the specified provider.</summary>
     /// <exception cref="ObjectDisposedException">The provider or its session is closed.</exception>
     public IDistributedLock CreateLock(WorkerProvider provider)
     {
         var session = InSession ? provider.Session : null;
-        IDistributedLock[] locks = [.. Parts.Select(part => session?.Mutex(part.Name) ?? WorkerLocks.Create(provider.Locks, part.Kind, part.Name, part.Options))];
-        return locks is [var only] ? only : session?.AllOf(locks) ?? provider.Locks.AllOf(locks);
+        var locks = Parts
+            .Select(part => session?.Mutex(part.Name) ?? WorkerLocks.Create(provider.Locks, part.Kind, part.Name, part.Options))
+            .ToArray();
+        if (locks is [var only])
+            return only;
+        return session?.AllOf(locks) ?? provider.Locks.AllOf(locks);
     }
 }

@@ -16,23 +16,39 @@ internal sealed class LockChooser(Random random, CampaignOptions options)
         var chance when chance < 47 || options.IsQuorum => new(Mutex()),
         < 59 => new(Mutexes(1, () => DefaultOptions)) { InSession = true },
         < 62 => new(Mutexes(2, () => DefaultOptions)) { InSession = true },
-        < 65 => new(Mutex(), random.Next(3) switch { 0 => Catalog("read", RandomOptions()), 1 => Catalog("write", RandomOptions()), _ => Permit() }),
+        < 65 => new(Mutex(), ChooseNonMutex()),
         < 69 => new(Catalog("read", WithMaxHold)),
         < 76 => new(Catalog("read", RandomOptions())),
         < 80 => new(Catalog("write", RandomOptions())),
-        < 88 => new(Catalog(random.Next(3) == 0 ? "write" : "read", RandomOptions(allowsMinHold: false))) { Exchanges = random.Next(1, 4) },
+        < 88 => new(Catalog(random.Next(3) == 0 ? "write" : "read", RandomOptions(allowsMinHold: false)))
+        {
+            Exchanges = random.Next(1, 4),
+        },
         _ => new(Permit()),
     };
 
     public TimeSpan NextWait() => random.Next(10) < 4 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(random.Next(200, 3000));
 
     /// <summary>Cancels one caller in ten. Half of those are canceled within about one round trip.</summary>
-    public CancellationTokenSource NextCancellation() =>
-        new(random.Next(10) == 0 ? TimeSpan.FromMilliseconds(random.Next(1, random.Next(2) == 0 ? 4 : 300)) : Timeout.InfiniteTimeSpan);
+    public CancellationTokenSource NextCancellation()
+    {
+        if (random.Next(10) != 0)
+            return new CancellationTokenSource(Timeout.InfiniteTimeSpan);
+
+        var maxMilliseconds = random.Next(2) == 0 ? 4 : 300;
+        return new CancellationTokenSource(TimeSpan.FromMilliseconds(random.Next(1, maxMilliseconds)));
+    }
 
     private static LockChoicePart Catalog(string kind, LeaseOptions lease) => new("catalog", kind, lease);
 
     private LockChoicePart Permit() => new("slots", "semaphore:2", RandomOptions());
+
+    private LockChoicePart ChooseNonMutex() => random.Next(3) switch
+    {
+        0 => Catalog("read", RandomOptions()),
+        1 => Catalog("write", RandomOptions()),
+        _ => Permit(),
+    };
 
     private LockChoicePart Mutex() => random.Next(3) switch
     {

@@ -14,7 +14,8 @@ internal static class ManyTtls
         TimeSpan GetTtl(int number) => maxTtl - TimeSpan.FromMilliseconds(number);
 
         await using var other = providers.OpenAnother();
-        if (await AcquireAsync(flow, other, $"{prefix}witness", GetTtl(Leases) / 3) is not { } witness)
+        var witness = await AcquireAsync(flow, other, $"{prefix}witness", GetTtl(Leases) / 3);
+        if (witness is null)
             return;
 
         var leases = await Task.WhenAll(

@@ -6,7 +6,8 @@ namespace RedisLocking.TestWorker.Campaign;
 /// </summary>
 internal sealed class Probes(Providers providers, Func<int, CampaignFlow> createFlow, CampaignOptions options)
 {
-    private const int OtherProviders = 3, CallersPerLock = 4;
+    private const int OtherProviders = 3;
+    private const int CallersPerLock = 4;
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(3);
@@ -42,8 +43,11 @@ internal sealed class Probes(Providers providers, Func<int, CampaignFlow> create
 
     private static async Task AcquireUntilClosedAsync(WorkerProvider provider, LockChoice choice, CampaignFlow flow)
     {
-        for (; !provider.IsClosed; await Task.Delay(1))
+        while (!provider.IsClosed)
+        {
             await flow.AcquireAndReleaseAsync(provider, choice, Wait, CancellationToken.None);
+            await Task.Delay(1);
+        }
     }
 
     private async Task CloseUnderLoadAsync(WorkerProvider provider, string prefix, Func<Task> close)

@@ -34,7 +34,10 @@ internal sealed class Providers : IAsyncDisposable
     public Task ReplaceAsync(TimeSpan delay)
     {
         lock (_gate)
-            return _replaced = ReplaceCoreAsync(_replaced, delay);
+        {
+            _replaced = ReplaceCoreAsync(_replaced, delay);
+            return _replaced;
+        }
     }
 
     /// <summary>Closes a provider after the delay, and logs how long that took.</summary>

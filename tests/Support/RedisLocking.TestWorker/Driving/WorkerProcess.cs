@@ -52,7 +52,11 @@ internal sealed class WorkerProcess : IAsyncDisposable
     }
 
     /// <summary>Reads the next output line, waiting up to one minute.</summary>
-    public async Task<string> NextLineAsync() => await NextLineOrEndAsync() ?? throw new InvalidOperationException("The worker has exited.");
+    public async Task<string> NextLineAsync()
+    {
+        var line = await NextLineOrEndAsync();
+        return line ?? throw new InvalidOperationException("The worker has exited.");
+    }
 
     /// <summary>Reads the next output line, or returns null at the end of the output.</summary>
     public Task<string?> NextLineOrEndAsync() => _process.StandardOutput.ReadLineAsync().WithTestTimeout();

@@ -35,11 +35,17 @@ internal sealed class Candidate(ILockProvider locks, IConnectionMultiplexer conn
     /// </summary>
     public async Task ResignAsync(FencingToken token)
     {
-        ILeadership? leadership;
-        while ((leadership = _leadership) is null || leadership.FencingToken < token)
+        var leadership = _leadership;
+        while (leadership is null || leadership.FencingToken < token)
+        {
             await Task.Delay(PollInterval);
+            leadership = _leadership;
+        }
 
-        write($"resigned {(leadership.FencingToken == token && await leadership.ResignAsync() ? "true" : "false")}");
+        var hasResigned = false;
+        if (leadership.FencingToken == token)
+            hasResigned = await leadership.ResignAsync();
+        write(hasResigned ? "resigned true" : "resigned false");
     }
 
     private async Task CampaignAsync(string name, string value, string list, TimeSpan ttl)
@@ -49,7 +55,8 @@ internal sealed class Candidate(ILockProvider locks, IConnectionMultiplexer conn
         {
             try
             {
-                await using var leadership = _leadership = await election.CampaignAsync(value);
+                await using var leadership = await election.CampaignAsync(value);
+                _leadership = leadership;
                 write($"leads {leadership.FencingToken}");
                 await WriteAsync(leadership, list);
             }

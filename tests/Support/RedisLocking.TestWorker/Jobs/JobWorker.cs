@@ -25,17 +25,28 @@ internal static class JobWorker
         var time = new ClockAhead(ahead);
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis, OperationDeadline = TimeSpan.FromSeconds(30) }, time);
         Console.WriteLine("ready");
-        await (scheduler == "cron" ? RunCronAsync(locks, time) : RunCustomSchedulerAsync(locks.Job(Name, new() { MaxAttempts = MaxAttempts, Lease = Lease }), time, first));
+        if (scheduler == "cron")
+        {
+            await RunCronAsync(locks, time);
+        }
+        else
+        {
+            var job = locks.Job(Name, new() { MaxAttempts = MaxAttempts, Lease = Lease });
+            await RunCustomSchedulerAsync(job, time, first);
+        }
     }
 
     private static Task RunCronAsync(ILockProvider locks, TimeProvider time)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddSingleton(locks).AddSingleton(time)
-            .AddCronJob<Report>(
-                Name,
-                "* * * * * *",
-                options => (options.MissedRuns, options.MaxAttempts, options.Lease) = (MissedRuns.RunAll, MaxAttempts, Lease));
+        builder.Services.AddSingleton(locks);
+        builder.Services.AddSingleton(time);
+        builder.Services.AddCronJob<Report>(Name, "* * * * * *", options =>
+        {
+            options.MissedRuns = MissedRuns.RunAll;
+            options.MaxAttempts = MaxAttempts;
+            options.Lease = Lease;
+        });
         return builder.Build().RunAsync();
     }
 
@@ -63,7 +74,8 @@ internal static class JobWorker
         public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
         {
             Console.WriteLine($"running {run.Occurrence.ToUnixTimeSeconds()}");
-            if (await Task.Run(Console.ReadLine, CancellationToken.None) is null)
+            var line = await Task.Run(Console.ReadLine, CancellationToken.None);
+            if (line is null)
                 Environment.Exit(0);
         }
     }

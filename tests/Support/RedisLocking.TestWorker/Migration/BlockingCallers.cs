@@ -118,7 +118,8 @@ internal static class BlockingCallers
             using var handle = new DistributedSynchronizationProvider(providers[caller % providers.Length]).AcquireLock(name);
             Interlocked.Increment(ref holders);
             Thread.Sleep(1);
-            if (Interlocked.Decrement(ref holders) != 0)
+            var otherHolders = Interlocked.Decrement(ref holders);
+            if (otherHolders != 0)
                 throw new InvalidOperationException("two holders");
         });
     }

@@ -13,8 +13,11 @@ internal static class StarvedCase
     /// <param name="callers">The number of callers.</param>
     /// <param name="call">The action of each caller, which receives the caller's index.</param>
     /// <param name="concurrentAction">An action that runs on the current thread after the callers have been started.</param>
-    public static void RunCase(string name, int callers, Action<int> call, Action? concurrentAction = null) =>
-        Console.WriteLine($"{name}: {FindFirstError(callers, call, CallTimeout, concurrentAction) ?? "ok"}");
+    public static void RunCase(string name, int callers, Action<int> call, Action? concurrentAction = null)
+    {
+        var error = FindFirstError(callers, call, CallTimeout, concurrentAction);
+        Console.WriteLine($"{name}: {error ?? "ok"}");
+    }
 
     public static string? FindFirstError(int callers, Action<int> call, TimeSpan timeout, Action? concurrentAction = null)
     {
@@ -27,7 +30,8 @@ internal static class StarvedCase
         using var others = new BlockedPool();
         blocked.SetResult();
         concurrentAction?.Invoke();
-        return completed.Task.Wait(timeout) ? errors.FirstOrDefault() : "the callers timed out";
+        var haveCompleted = completed.Task.Wait(timeout);
+        return haveCompleted ? errors.FirstOrDefault() : "the callers timed out";
 
         void Call(int caller)
         {

@@ -28,7 +28,8 @@ internal static class StarvedMigrant
         foreach (var distributedLock in locks)
         {
             var lease = await distributedLock.AcquireAsync(timeout);
-            lease.Lost.Register(() => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"lost {distributedLock.Name} {TimeProvider.System.GetTimestamp()}")));
+            lease.Lost.Register(
+                () => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"lost {distributedLock.Name} {TimeProvider.System.GetTimestamp()}")));
         }
 
         await Task.Factory.StartNew(Block, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

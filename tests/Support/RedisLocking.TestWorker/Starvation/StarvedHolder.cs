@@ -60,7 +60,8 @@ internal static class StarvedHolder
     private static void Watch(Dictionary<string, CancellationToken> tokens, TimeSpan duration)
     {
         Console.WriteLine("blocked");
-        for (var started = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(started) < duration; Thread.Sleep(1))
+        var started = TimeProvider.System.GetTimestamp();
+        while (TimeProvider.System.GetElapsedTime(started) < duration)
         {
             foreach (var (name, token) in tokens)
             {
@@ -69,6 +70,8 @@ internal static class StarvedHolder
                 tokens.Remove(name);
                 Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"lost {name} {TimeProvider.System.GetTimestamp()}"));
             }
+
+            Thread.Sleep(1);
         }
     }
 }
