@@ -6,13 +6,13 @@ using RedisLocking.Benchmarks.Scenarios;
 using RedisLocking.Benchmarks.Workers;
 using StackExchange.Redis;
 
-const int Success = 0, Failure = 1, WrongUsage = 2, Stopped = 130;
+const int Success = 0, Failure = 1, InvalidUsage = 2, Stopped = 130;
 
 using var stop = new CancellationTokenSource();
-Console.CancelKeyPress += (_, pressed) =>
+Console.CancelKeyPress += (_, eventArgs) =>
 {
-    // The terminal tells workers too. They end with their input; this process ends when all is cleaned up.
-    pressed.Cancel = true;
+    // Worker processes also receive Ctrl+C, but exit only when their input closes. This process exits after it has cleaned up.
+    eventArgs.Cancel = true;
     stop.Cancel();
 };
 
@@ -30,10 +30,11 @@ if (args is [StartupApp.Verb, var variant, var redis])
 
 IScenario[] scenarios =
 [
-    new PairScenario(), ContentionScenario.Mutex, ContentionScenario.Semaphore, ContentionScenario.ReadWrite, new HandoffScenario(), new IdleScenario(),
-    new RefuseScenario(), new HeldScenario(), new MultiScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(), new RequestScenario(),
-    new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(), new WatchesScenario(), new FencingScenario(), new MicroScenario(),
-    new StartupScenario(),
+    new PairScenario(), ContentionScenario.Mutex, ContentionScenario.Semaphore, ContentionScenario.ReadWrite,
+    new HandoffScenario(), new IdleScenario(), new RefuseScenario(), new HeldScenario(),
+    new MultiScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(),
+    new RequestScenario(), new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(),
+    new WatchesScenario(), new FencingScenario(), new MicroScenario(), new StartupScenario(),
 ];
 string[] names = [.. scenarios.Select(scenario => scenario.Name)];
 
@@ -44,11 +45,11 @@ try
     options = CommandLineParser.Parse(args, names);
     page = options.Page is { } path ? ResultPage.Open(path, options.Scenarios) : null;
 }
-catch (UsageException wrong)
+catch (UsageException usageError)
 {
-    Console.Error.WriteLine(wrong.Message);
+    Console.Error.WriteLine(usageError.Message);
     Console.Error.WriteLine("--help lists scenarios and options.");
-    return WrongUsage;
+    return InvalidUsage;
 }
 
 if (options.Help)
@@ -62,7 +63,8 @@ try
 {
     await using var run = await BenchmarkRun.StartAsync(options, stop.Token);
     var chosen = scenarios.Where(scenario => options.Scenarios.Contains(scenario.Name));
-    return await new ScenarioRunner(run, report, page, Console.Error).RunAsync(chosen) ? Success : Failure;
+    var succeeded = await new ScenarioRunner(run, report, page, Console.Error).RunAsync(chosen);
+    return succeeded ? Success : Failure;
 }
 catch (Exception failure) when (stop.IsCancellationRequested)
 {
@@ -71,7 +73,7 @@ catch (Exception failure) when (stop.IsCancellationRequested)
 }
 catch (RedisConnectionException unreachable)
 {
-    Console.Error.WriteLine($"No Redis was reached at {options.Redis ?? "the private server's port"}: {unreachable.Message}");
+    Console.Error.WriteLine($"Cannot connect to Redis at {options.Redis ?? "the private server's port"}: {unreachable.Message}");
     return Failure;
 }
 catch (Exception failure)

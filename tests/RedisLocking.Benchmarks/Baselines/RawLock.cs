@@ -27,6 +27,7 @@ internal sealed class RawLock
     private readonly byte[] _acquireWithToken;
     private readonly byte[] _release;
     private readonly byte[] _renew;
+    // The random high bits keep the holder IDs of different processes apart.
     private readonly long _firstId = Random.Shared.NextInt64(1L << 20) << 40;
     private long _sequence;
 
@@ -41,11 +42,10 @@ internal sealed class RawLock
     public static async Task<RawLock> LoadAsync(RedisClient redis)
     {
         var server = redis.Connection.GetServer(redis.Connection.GetEndPoints()[0]);
-        return new RawLock(
-            redis.Database,
-            await server.ScriptLoadAsync(AcquireWithToken),
-            await server.ScriptLoadAsync(CompareAndDelete),
-            await server.ScriptLoadAsync(CompareAndExpire));
+        var acquireWithToken = await server.ScriptLoadAsync(AcquireWithToken);
+        var release = await server.ScriptLoadAsync(CompareAndDelete);
+        var renew = await server.ScriptLoadAsync(CompareAndExpire);
+        return new RawLock(redis.Database, acquireWithToken, release, renew);
     }
 
     public RedisValue NextId() => _firstId + Interlocked.Increment(ref _sequence);

@@ -20,15 +20,16 @@ internal sealed class TimerPerLease : IAsyncDisposable
         _renewing = RenewAsync();
     }
 
-    /// <summary>Gets whether a renewal found that the lock was lost.</summary>
+    /// <summary>Gets a value indicating whether a renewal found that the lock was lost.</summary>
     public bool IsLost { get; private set; }
 
     public static async Task<TimerPerLease> AcquireAsync(RawLock raw, RedisKey key, TimeProvider time)
     {
         var id = raw.NextId();
-        return await raw.TryAcquireAsync(key, id)
-            ? new TimerPerLease(raw, key, id, time)
-            : throw new InvalidOperationException($"The benchmark key {key} is already locked.");
+        if (!await raw.TryAcquireAsync(key, id))
+            throw new InvalidOperationException($"The benchmark key {key} is already locked.");
+
+        return new TimerPerLease(raw, key, id, time);
     }
 
     public async ValueTask DisposeAsync()
@@ -41,6 +42,9 @@ internal sealed class TimerPerLease : IAsyncDisposable
     private async Task RenewAsync()
     {
         while (await _timer.WaitForNextTickAsync())
-            IsLost |= !await _raw.RenewAsync(_key, _id);
+        {
+            if (!await _raw.RenewAsync(_key, _id))
+                IsLost = true;
+        }
     }
 }

@@ -34,13 +34,16 @@ internal sealed class WatchedCounter : IAsyncDisposable
     {
         await SendAsync(["WATCH", _key], ["GET", _key]);
         await ReadAsync("+OK");
-        var length = await _reader.ReadLineAsync();
-        var value = length == "$-1" ? 0 : int.Parse((await _reader.ReadLineAsync())!, CultureInfo.InvariantCulture);
+        var lengthLine = await _reader.ReadLineAsync();
+        var keyExists = lengthLine != "$-1";
+        var valueLine = keyExists ? await _reader.ReadLineAsync() : "0";
+        var value = int.Parse(valueLine!, CultureInfo.InvariantCulture);
 
         await SendAsync(["MULTI"], ["SET", _key, (value + 1).ToString(CultureInfo.InvariantCulture)], ["EXEC"]);
         await ReadAsync("+OK");
         await ReadAsync("+QUEUED");
-        if (await _reader.ReadLineAsync() != "*1")
+        var execReply = await _reader.ReadLineAsync();
+        if (execReply != "*1")
             return false;
         await ReadAsync("+OK");
         return true;

@@ -12,7 +12,7 @@ internal sealed record BenchmarkOptions
     /// <summary>Gets the path of the Markdown page to update with the results, or null.</summary>
     public string? Page { get; init; }
 
-    /// <summary>Gets whether to print one JSON object per line instead of tables.</summary>
+    /// <summary>Gets a value indicating whether to print one JSON object per line instead of tables.</summary>
     public bool Json { get; init; }
 
     /// <summary>Gets the number of rounds in which the participants alternate.</summary>
@@ -21,7 +21,7 @@ internal sealed record BenchmarkOptions
     /// <summary>Gets the concurrency levels for the scenarios that support them, or null to use each scenario's defaults.</summary>
     public IReadOnlyList<int>? Workers { get; init; }
 
-    /// <summary>Gets whether to use short rounds, which verify that the scenarios run but don't produce reliable results.</summary>
+    /// <summary>Gets a value indicating whether to use short rounds, which verify that the scenarios run but don't produce reliable results.</summary>
     public bool Quick { get; init; }
 
     public bool Help { get; init; }

@@ -7,6 +7,8 @@ namespace RedisLocking.Benchmarks.CommandLine;
 internal static class CommandLineParser
 {
     private const string All = "all";
+    private const int MaxRounds = 100;
+    private const int MaxWorkers = 4096;
 
     public static string HelpText(IReadOnlyList<IScenario> scenarios) => $"""
         Compares RedisLocking with other packages and raw Redis commands, in alternating rounds.
@@ -14,7 +16,7 @@ internal static class CommandLineParser
         Usage: dotnet run -c Release --project tests/RedisLocking.Benchmarks -- SCENARIO… [options]
 
           {All,-12}{FormatDuration(scenarios.Sum(scenario => scenario.EstimatedDuration.TotalSeconds))}  everything below
-        {string.Join(Environment.NewLine, scenarios.Select(scenario => $"  {scenario.Name,-12}{FormatDuration(scenario.EstimatedDuration.TotalSeconds)}  {scenario.Summary}"))}
+        {string.Join(Environment.NewLine, scenarios.Select(FormatScenario))}
 
           --redis HOST:PORT  use this standalone Redis, under keys of this run (default: the redis-server of the PATH, started privately)
           --rounds N         number of rounds for each participant          (1 to 100, default 4)
@@ -37,8 +39,8 @@ internal static class CommandLineParser
             options = argument switch
             {
                 "--redis" => options with { Redis = ReadEndpoint(argument, remaining) },
-                "--rounds" => options with { Rounds = ParseNumber(argument, ReadValue(argument, remaining), 100) },
-                "--workers" => options with { Workers = [.. ReadValue(argument, remaining).Split(',').Select(n => ParseNumber(argument, n, 4096))] },
+                "--rounds" => options with { Rounds = ParseNumber(argument, ReadValue(argument, remaining), MaxRounds) },
+                "--workers" => options with { Workers = ParseWorkers(argument, ReadValue(argument, remaining)) },
                 "--quick" => options with { Quick = true },
                 "--page" => options with { Page = ReadValue(argument, remaining) },
                 "--json" => options with { Json = true },
@@ -54,12 +56,17 @@ internal static class CommandLineParser
         return options;
     }
 
+    private static string FormatScenario(IScenario scenario) =>
+        $"  {scenario.Name,-12}{FormatDuration(scenario.EstimatedDuration.TotalSeconds)}  {scenario.Summary}";
+
+    private static int[] ParseWorkers(string option, string text) => [.. text.Split(',').Select(number => ParseNumber(option, number, MaxWorkers))];
+
     private static string FormatDuration(double seconds) => seconds < 100 ? $"{seconds,3:N0} s  " : $"{seconds / 60,3:N0} min";
 
     private static int ParseNumber(string option, string text, int max) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= max
             ? number
-            : throw new UsageException($"{option} takes whole numbers from 1 to {max}, not '{text}'.");
+            : throw new UsageException($"{option} accepts integers from 1 to {max}, not '{text}'.");
 
     private static string ReadEndpoint(string option, Queue<string> remaining)
     {

@@ -11,18 +11,18 @@ internal sealed class BenchmarkRun : IAsyncDisposable
 {
     public const int SharedProcesses = 4;
 
-    private readonly RedisServer? _ownServer;
+    private readonly RedisServer? _privateServer;
     private readonly List<WorkerPool> _pools = [];
     private WorkerPool? _shared;
 
-    private BenchmarkRun(BenchmarkOptions options, RedisServer? ownServer, CancellationToken stop)
+    private BenchmarkRun(BenchmarkOptions options, RedisServer? privateServer, CancellationToken stop)
     {
         Options = options;
-        _ownServer = ownServer;
-        Endpoint = options.Redis ?? ownServer!.Endpoint;
+        _privateServer = privateServer;
+        Endpoint = options.Redis ?? privateServer!.Endpoint;
         Network = Network.TryStart(Endpoint);
         Stop = stop;
-        KeyPrefix = ownServer is null ? $"bench-{RandomNumberGenerator.GetHexString(8, lowercase: true)}" : "locks";
+        KeyPrefix = privateServer is null ? $"bench-{RandomNumberGenerator.GetHexString(8, lowercase: true)}" : "locks";
     }
 
     public BenchmarkOptions Options { get; }
@@ -39,8 +39,11 @@ internal sealed class BenchmarkRun : IAsyncDisposable
     /// <summary>Gets a token that is canceled by Ctrl+C.</summary>
     public CancellationToken Stop { get; }
 
-    public static async Task<BenchmarkRun> StartAsync(BenchmarkOptions options, CancellationToken stop) =>
-        new(options, options.Redis is null ? await RedisServer.StartAsync() : null, stop);
+    public static async Task<BenchmarkRun> StartAsync(BenchmarkOptions options, CancellationToken stop)
+    {
+        var privateServer = options.Redis is null ? await RedisServer.StartAsync() : null;
+        return new BenchmarkRun(options, privateServer, stop);
+    }
 
     /// <summary>Returns the duration of a turn, which is shorter with <c>--quick</c>.</summary>
     public TimeSpan Turn(double seconds, double quickSeconds) => TimeSpan.FromSeconds(Options.Quick ? quickSeconds : seconds);
@@ -60,7 +63,10 @@ internal sealed class BenchmarkRun : IAsyncDisposable
     public async Task<WorkerPool> ConnectSharedWorkersAsync(string endpoint)
     {
         if (_shared is null)
-            return _shared = await StartWorkersAsync(SharedProcesses, endpoint);
+        {
+            _shared = await StartWorkersAsync(SharedProcesses, endpoint);
+            return _shared;
+        }
 
         await _shared.SendToAllAsync<DoneReply>(_ => new ConnectRequest(endpoint, KeyPrefix));
         return _shared;
@@ -79,9 +85,9 @@ internal sealed class BenchmarkRun : IAsyncDisposable
         if (_shared is not null)
             await _shared.DisposeAsync();
         Network?.Dispose();
-        if (_ownServer is not null)
+        if (_privateServer is not null)
         {
-            await _ownServer.DisposeAsync();
+            await _privateServer.DisposeAsync();
             return;
         }
 

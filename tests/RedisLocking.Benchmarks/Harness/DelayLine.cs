@@ -19,8 +19,13 @@ internal sealed class DelayLine<T> : IDisposable
         {
             foreach (var (addedAt, item) in _items.GetConsumingEnumerable())
             {
-                while (delay - Stopwatch.GetElapsedTime(addedAt) is { Ticks: > 0 } left)
-                    ShortSleep.For(left);
+                var remaining = delay - Stopwatch.GetElapsedTime(addedAt);
+                while (remaining > TimeSpan.Zero)
+                {
+                    ShortSleep.For(remaining);
+                    remaining = delay - Stopwatch.GetElapsedTime(addedAt);
+                }
+
                 deliver(item);
             }
         });

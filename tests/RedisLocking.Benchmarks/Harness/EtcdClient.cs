@@ -11,7 +11,7 @@ internal sealed class EtcdClient(Uri address) : IDisposable
 {
     // The tags of the first two length-delimited fields in the messages of etcd's rpc.proto.
     private const byte FirstField = 0x0A, SecondField = 0x12;
-    private const int FrameHeader = 5;
+    private const int FrameHeaderLength = 5;
 
     private readonly HttpClient _http = new()
     {
@@ -23,9 +23,9 @@ internal sealed class EtcdClient(Uri address) : IDisposable
 
     public async Task PutAsync(string key, string value, CancellationToken stop)
     {
-        using var request = Call(
-            "/etcdserverpb.KV/Put",
-            new ByteArrayContent(Frame([.. Field(FirstField, Encoding.UTF8.GetBytes(key)), .. Field(SecondField, Encoding.UTF8.GetBytes(value))])));
+        var keyField = EncodeField(FirstField, Encoding.UTF8.GetBytes(key));
+        var valueField = EncodeField(SecondField, Encoding.UTF8.GetBytes(value));
+        using var request = CreateRequest("/etcdserverpb.KV/Put", new ByteArrayContent(EncodeFrame([.. keyField, .. valueField])));
         using var response = await _http.SendAsync(request, stop);
         response.EnsureSuccessStatusCode();
         await response.Content.CopyToAsync(Stream.Null, stop);
@@ -34,11 +34,11 @@ internal sealed class EtcdClient(Uri address) : IDisposable
     /// <summary>Returns a timestamp when the watch starts, and then one for each change.</summary>
     public async IAsyncEnumerable<long> WatchAsync(string key, [EnumeratorCancellation] CancellationToken stop)
     {
-        using var open = new OpenContent(Frame(Field(FirstField, Field(FirstField, Encoding.UTF8.GetBytes(key)))), stop);
-        using var request = Call("/etcdserverpb.Watch/Watch", open);
+        using var open = new OpenEndedContent(EncodeFrame(EncodeField(FirstField, EncodeField(FirstField, Encoding.UTF8.GetBytes(key)))), stop);
+        using var request = CreateRequest("/etcdserverpb.Watch/Watch", open);
         using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, stop);
         await using var body = await response.Content.ReadAsStreamAsync(stop);
-        var header = new byte[FrameHeader];
+        var header = new byte[FrameHeaderLength];
         while (true)
         {
             await body.ReadExactlyAsync(header, stop);
@@ -50,7 +50,7 @@ internal sealed class EtcdClient(Uri address) : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    private static HttpRequestMessage Call(string method, HttpContent content)
+    private static HttpRequestMessage CreateRequest(string method, HttpContent content)
     {
         content.Headers.ContentType = new("application/grpc");
         return new HttpRequestMessage(HttpMethod.Post, method)
@@ -63,12 +63,12 @@ internal sealed class EtcdClient(Uri address) : IDisposable
     }
 
     // All contents are shorter than 128 bytes, so the length fits in one byte.
-    private static byte[] Field(byte field, byte[] content) => [field, (byte)content.Length, .. content];
+    private static byte[] EncodeField(byte field, byte[] content) => [field, (byte)content.Length, .. content];
 
-    private static byte[] Frame(byte[] message) => [0, 0, 0, 0, (byte)message.Length, .. message];
+    private static byte[] EncodeFrame(byte[] message) => [0, 0, 0, 0, (byte)message.Length, .. message];
 
     /// <summary>Represents a request body that stays open after its first message.</summary>
-    private sealed class OpenContent(byte[] first, CancellationToken stop) : HttpContent
+    private sealed class OpenEndedContent(byte[] first, CancellationToken stop) : HttpContent
     {
         protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
         {

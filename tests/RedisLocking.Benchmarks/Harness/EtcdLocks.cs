@@ -18,7 +18,8 @@ internal sealed class EtcdLocks(Uri address) : IDisposable
         var lease = client + 1;
         if (!_connections.TryGetValue(client, out var connection))
         {
-            _connections[client] = connection = await HttpConnection.OpenAsync(address);
+            connection = await HttpConnection.OpenAsync(address);
+            _connections[client] = connection;
             await PostAsync(connection, "/v3/lease/grant", $$"""{"ID":{{lease}},"TTL":{{LeaseSeconds}}}""");
         }
 
@@ -34,8 +35,9 @@ internal sealed class EtcdLocks(Uri address) : IDisposable
 
     private static async Task PostAsync(HttpConnection connection, string path, string json)
     {
-        if ((await connection.SendAsync("POST", path, json)).Status is not 200 and var status)
-            throw new InvalidOperationException($"etcd returned {status} for {path}.");
+        var response = await connection.SendAsync("POST", path, json);
+        if (response.Status != 200)
+            throw new InvalidOperationException($"etcd returned {response.Status} for {path}.");
     }
 
     private static string ReadKey(ReadOnlySpan<byte> response)

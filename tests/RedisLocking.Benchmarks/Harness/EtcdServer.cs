@@ -24,9 +24,11 @@ internal sealed class EtcdServer : IAsyncDisposable
     /// <summary>Starts etcd and waits until it's healthy. Returns null if etcd isn't installed.</summary>
     public static async Task<EtcdServer?> TryStartAsync(CancellationToken stop)
     {
-        var directory = Directory.Exists(SharedMemoryPath) ? Path.Combine(SharedMemoryPath, Path.GetRandomFileName()) : Directory.CreateTempSubdirectory("etcd-").FullName;
-        var client = Loopback(LoopbackPort.Pick());
-        var peer = Loopback(LoopbackPort.Pick());
+        var directory = Directory.Exists(SharedMemoryPath)
+            ? Path.Combine(SharedMemoryPath, Path.GetRandomFileName())
+            : Directory.CreateTempSubdirectory("etcd-").FullName;
+        var client = GetLoopbackUrl(LoopbackPort.Pick());
+        var peer = GetLoopbackUrl(LoopbackPort.Pick());
         string[] arguments =
         [
             "--data-dir", directory, "--listen-client-urls", client, "--advertise-client-urls", client,
@@ -50,14 +52,17 @@ internal sealed class EtcdServer : IAsyncDisposable
         return server;
     }
 
-    /// <summary>Returns null if etcd is not installed.</summary>
+    /// <summary>Returns the version of etcd, or null if etcd isn't installed.</summary>
     public static async Task<string?> TryReadVersionAsync(CancellationToken stop)
     {
         try
         {
             using var process = Process.Start(new ProcessStartInfo("etcd", "--version") { RedirectStandardOutput = true })!;
-            // etcd Version: 3.4.23
-            return (await process.StandardOutput.ReadToEndAsync(stop)).Split('\n')[0].Split(':')[^1].Trim();
+
+            // The first line of the output has the form "etcd Version: 3.4.23".
+            var output = await process.StandardOutput.ReadToEndAsync(stop);
+            var firstLine = output.Split('\n')[0];
+            return firstLine.Split(':')[^1].Trim();
         }
         catch (System.ComponentModel.Win32Exception)
         {
@@ -85,5 +90,5 @@ internal sealed class EtcdServer : IAsyncDisposable
         }
     }
 
-    private static string Loopback(int port) => string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}");
+    private static string GetLoopbackUrl(int port) => string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}");
 }

@@ -19,7 +19,8 @@ internal sealed class FiveServers : IAsyncDisposable
 
     public static async Task<FiveServers> StartAsync()
     {
-        var servers = new FiveServers(await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => RedisServer.StartAsync())));
+        var started = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => RedisServer.StartAsync()));
+        var servers = new FiveServers(started);
         await servers.Locks.InitializeAsync();
         return servers;
     }

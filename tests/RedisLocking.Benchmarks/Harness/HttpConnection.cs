@@ -30,9 +30,10 @@ internal sealed class HttpConnection : IDisposable
     /// <summary>Sends a request and reads its response.</summary>
     public async Task<ParsedResponse> SendAsync(string method, string path, string json = "")
     {
-        var body = json.Length == 0 ? "" : "Content-Type: application/json\r\n";
+        var contentTypeHeader = json.Length == 0 ? "" : "Content-Type: application/json\r\n";
         var request = string.Create(
-            CultureInfo.InvariantCulture, $"{method} {path} HTTP/1.1\r\nHost: {_host}\r\n{body}Content-Length: {json.Length}\r\n\r\n{json}");
+            CultureInfo.InvariantCulture,
+            $"{method} {path} HTTP/1.1\r\nHost: {_host}\r\n{contentTypeHeader}Content-Length: {json.Length}\r\n\r\n{json}");
         await _socket.SendAsync(Encoding.ASCII.GetBytes(request));
 
         _length = 0;

@@ -10,9 +10,9 @@ namespace RedisLocking.Benchmarks.Harness;
 internal sealed class LatencyHistogram
 {
     private const int PrecisionBits = 7;
-    private const int Linear = 1 << (PrecisionBits + 1);
+    private const int LinearBucketCount = 1 << (PrecisionBits + 1);
 
-    private readonly long[] _counts = new long[Bucket(long.MaxValue) + 1];
+    private readonly long[] _counts = new long[GetBucket(long.MaxValue) + 1];
 
     public LatencyHistogram()
     {
@@ -27,7 +27,7 @@ internal sealed class LatencyHistogram
     public long Count => _counts.Sum();
 
     /// <summary>Records a duration in <see cref="Stopwatch"/> ticks.</summary>
-    public void Add(long ticks) => _counts[Bucket(Math.Max(ticks, 0))]++;
+    public void Add(long ticks) => _counts[GetBucket(Math.Max(ticks, 0))]++;
 
     public void Add(LatencyHistogram other)
     {
@@ -47,24 +47,24 @@ internal sealed class LatencyHistogram
         {
             left -= _counts[bucket];
             if (left <= 0)
-                return Value(bucket) * 1e6 / Stopwatch.Frequency;
+                return GetMidpoint(bucket) * 1e6 / Stopwatch.Frequency;
         }
 
         throw new InvalidOperationException("Cannot compute a percentile without samples.");
     }
 
-    private static int Bucket(long ticks)
+    private static int GetBucket(long ticks)
     {
-        if (ticks < Linear)
+        if (ticks < LinearBucketCount)
             return (int)ticks;
 
         var shift = BitOperations.Log2((ulong)ticks) - PrecisionBits;
         return (shift << PrecisionBits) + (int)(ticks >> shift);
     }
 
-    private static double Value(int bucket)
+    private static double GetMidpoint(int bucket)
     {
-        if (bucket < Linear)
+        if (bucket < LinearBucketCount)
             return bucket;
 
         var shift = (bucket >> PrecisionBits) - 1;

@@ -22,6 +22,7 @@ internal static class Load
     // Limits the wait after a turn, because the raw commands have no deadline.
     private static readonly TimeSpan CompletionTimeout = TimeSpan.FromSeconds(60);
 
+    /// <summary>Runs the workers and measures their throughput and allocations.</summary>
     /// <param name="workers">The number of concurrent workers.</param>
     /// <param name="length">The time after which workers start no more operations.</param>
     /// <param name="work">

@@ -14,7 +14,7 @@ internal sealed class Network : IDisposable
     private const int BufferSize = 16 * 1024;
 
     private readonly DelayLine<(Socket To, byte[] Buffer, int Length)> _toServer = new(TimeSpan.FromMilliseconds(1), Deliver);
-    private readonly Socket _listener = NewSocket();
+    private readonly Socket _listener = CreateSocket();
     private readonly ConcurrentBag<Socket> _sockets = [];
     private readonly ConcurrentBag<Thread> _readers = [];
     private readonly Thread _accepting;
@@ -53,7 +53,7 @@ internal sealed class Network : IDisposable
         while (true)
         {
             var client = _listener.Accept();
-            var server = NewSocket();
+            var server = CreateSocket();
             _sockets.Add(client);
             _sockets.Add(server);
             client.NoDelay = true;
@@ -93,7 +93,7 @@ internal sealed class Network : IDisposable
         ArrayPool<byte>.Shared.Return(chunk.Buffer);
     }
 
-    private static Socket NewSocket() => new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    private static Socket CreateSocket() => new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
 
     private static Thread StartThread(Action untilClosed)
     {

@@ -19,18 +19,19 @@ internal readonly record struct ParsedResponse(int Status, string? Location)
         if (!IsComplete(headers, bytes[(headersEnd + 4)..]))
             return false;
         _ = Utf8Parser.TryParse(headers["HTTP/1.1 ".Length..], out int status, out _);
-        response = new ParsedResponse(status, Header(headers, "Location: "u8) is { IsEmpty: false } location ? Encoding.ASCII.GetString(location) : null);
+        var location = FindHeader(headers, "Location: "u8);
+        response = new ParsedResponse(status, location.IsEmpty ? null : Encoding.ASCII.GetString(location));
         return true;
     }
 
     private static bool IsComplete(ReadOnlySpan<byte> headers, ReadOnlySpan<byte> body)
     {
-        if (Header(headers, "Content-Length: "u8) is { IsEmpty: false } length)
+        if (FindHeader(headers, "Content-Length: "u8) is { IsEmpty: false } length)
             return Utf8Parser.TryParse(length, out int bytes, out _) && body.Length >= bytes;
-        return Header(headers, "Transfer-Encoding: "u8).IsEmpty || body.EndsWith("0\r\n\r\n"u8);
+        return FindHeader(headers, "Transfer-Encoding: "u8).IsEmpty || body.EndsWith("0\r\n\r\n"u8);
     }
 
-    private static ReadOnlySpan<byte> Header(ReadOnlySpan<byte> headers, ReadOnlySpan<byte> name)
+    private static ReadOnlySpan<byte> FindHeader(ReadOnlySpan<byte> headers, ReadOnlySpan<byte> name)
     {
         var index = headers.IndexOf(name);
         if (index < 0)

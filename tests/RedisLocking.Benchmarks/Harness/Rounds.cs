@@ -30,7 +30,8 @@ internal static class Rounds
             for (var turn = 0; turn < candidates.Length; turn++)
             {
                 var index = (pass + turn) % candidates.Length;
-                results[index].Add(await TakeTurnAsync(candidates[index], run.Stop));
+                var result = await TakeTurnAsync(candidates[index], run.Stop);
+                results[index].Add(result);
             }
         }
 
@@ -57,7 +58,7 @@ internal static class Rounds
 
     private static async Task<bool> IsWarmAfterTurnsAsync<T>(BenchmarkRun run, Func<Task<T>> candidate)
     {
-        var compiled = await run.ReadCompilationTimeAsync();
+        var compilationTimeBefore = await run.ReadCompilationTimeAsync();
         var startedAt = Stopwatch.GetTimestamp();
         do
         {
@@ -67,7 +68,8 @@ internal static class Rounds
         }
         while (Stopwatch.GetElapsedTime(startedAt) < MinSampleTime);
 
-        return await run.ReadCompilationTimeAsync() - compiled < Stopwatch.GetElapsedTime(startedAt) * MaxJitFraction;
+        var compilationTime = await run.ReadCompilationTimeAsync() - compilationTimeBefore;
+        return compilationTime < Stopwatch.GetElapsedTime(startedAt) * MaxJitFraction;
     }
 
     private static Task<T> TakeTurnAsync<T>(Func<Task<T>> candidate, CancellationToken stop)

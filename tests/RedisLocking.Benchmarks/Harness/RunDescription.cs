@@ -14,21 +14,30 @@ internal static class RunDescription
     {
         await using var redis = await run.ConnectAsync();
         var server = await redis.ReadInfoAsync("server");
-        var etcd = await EtcdServer.TryReadVersionAsync(run.Stop) is { } version ? $", etcd {version}" : "";
+        var etcdVersion = await EtcdServer.TryReadVersionAsync(run.Stop);
+        var etcd = etcdVersion is null ? "" : $", etcd {etcdVersion}";
+        var pingTime = await PingAsync(run, run.Endpoint, callers: 1);
+        var networkLatency = await DescribeNetworkLatencyAsync(run);
         return string.Join(
             ' ',
-            $"{Environment.ProcessorCount} × {Processor()}, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}.",
+            $"{Environment.ProcessorCount} × {GetProcessorName()}, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}.",
             server.TryGetValue("valkey_version", out var valkey) ? $"Valkey {valkey}," : $"Redis {server["redis_version"]},",
-            $"{Package<ConnectionMultiplexer>("StackExchange.Redis")},",
-            $"{Package<IdempotentAPI.Core.Idempotency>("IdempotentAPI")},",
-            $"{Package<RedisDistributedLock>("DistributedLock.Redis")}, {Package<RedLockFactory>("RedLock.net")}{etcd}.",
+            $"{DescribePackage<ConnectionMultiplexer>("StackExchange.Redis")},",
+            $"{DescribePackage<IdempotentAPI.Core.Idempotency>("IdempotentAPI")},",
+            $"{DescribePackage<RedisDistributedLock>("DistributedLock.Redis")}, {DescribePackage<RedLockFactory>("RedLock.net")}{etcd}.",
             $"Rounds: {run.Options.Rounds}, {(run.Options.Quick ? "too short for figures" : "after the warm-up")}.",
-            $"A `PING` takes {await PingAsync(run, run.Endpoint, callers: 1):0.00} ms{await ThroughNetworkAsync(run)}.");
+            $"A `PING` takes {pingTime:0.00} ms{networkLatency}.");
     }
 
-    private static async Task<string> ThroughNetworkAsync(BenchmarkRun run) => run.Network is { Endpoint: var proxyEndpoint }
-        ? $"; with the network {await PingAsync(run, proxyEndpoint, callers: 1):0.00} ms, and {await PingAsync(run, proxyEndpoint, callers: 64):0.00} ms for each of 64 callers at once"
-        : "";
+    private static async Task<string> DescribeNetworkLatencyAsync(BenchmarkRun run)
+    {
+        if (run.Network is null)
+            return "";
+
+        var singleCallerTime = await PingAsync(run, run.Network.Endpoint, callers: 1);
+        var concurrentCallerTime = await PingAsync(run, run.Network.Endpoint, callers: 64);
+        return $"; with the network {singleCallerTime:0.00} ms, and {concurrentCallerTime:0.00} ms for each of 64 concurrent callers";
+    }
 
     // Returns the median PING time in milliseconds.
     private static async Task<double> PingAsync(BenchmarkRun run, string endpoint, int callers)
@@ -50,7 +59,7 @@ internal static class RunDescription
         return times.SelectMany(samples => samples).Median();
     }
 
-    private static string Processor()
+    private static string GetProcessorName()
     {
         const string cpuInfo = "/proc/cpuinfo";
         var model = File.Exists(cpuInfo) ? File.ReadLines(cpuInfo).FirstOrDefault(line => line.StartsWith("model name", StringComparison.Ordinal)) : null;
@@ -58,6 +67,6 @@ internal static class RunDescription
     }
 
     // The informational version is the package version followed by "+" and the commit.
-    private static string Package<T>(string name) =>
+    private static string DescribePackage<T>(string name) =>
         $"{name} {typeof(T).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0]}";
 }

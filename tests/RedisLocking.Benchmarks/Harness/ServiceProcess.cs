@@ -35,7 +35,8 @@ internal sealed class ServiceProcess : IAsyncDisposable
         while (await process.StandardOutput.ReadLineAsync() is { } line)
         {
             const string marker = "Now listening on: ";
-            if (line.IndexOf(marker, StringComparison.Ordinal) is var index and >= 0)
+            var index = line.IndexOf(marker, StringComparison.Ordinal);
+            if (index >= 0)
             {
                 _ = process.StandardOutput.ReadToEndAsync();
                 return new ServiceProcess(process, line[(index + marker.Length)..]);
@@ -49,9 +50,9 @@ internal sealed class ServiceProcess : IAsyncDisposable
     public async Task PairAsync(int client, string name, bool waits)
     {
         var connection = await ConnectAsync(client);
-        var granted = await connection.SendAsync("POST", $"/v1/locks/{name}", waits ? """{"wait":"60s"}""" : "");
-        if (granted.Location is not { } lease)
-            throw new InvalidOperationException($"The lock service returned {granted.Status} for an acquire request.");
+        var acquired = await connection.SendAsync("POST", $"/v1/locks/{name}", waits ? """{"wait":"60s"}""" : "");
+        if (acquired.Location is not { } lease)
+            throw new InvalidOperationException($"The lock service returned {acquired.Status} for an acquire request.");
         var released = await connection.SendAsync("DELETE", lease);
         if (released.Status != 204)
             throw new InvalidOperationException($"The lock service returned {released.Status} for a release request.");
@@ -63,8 +64,9 @@ internal sealed class ServiceProcess : IAsyncDisposable
         var connection = await ConnectAsync(client);
         for (var request = 0; request < 2; request++)
         {
-            if ((await connection.SendAsync("GET", "/healthz")).Status is not 200 and var status)
-                throw new InvalidOperationException($"The lock service returned {status} for a health check.");
+            var response = await connection.SendAsync("GET", "/healthz");
+            if (response.Status != 200)
+                throw new InvalidOperationException($"The lock service returned {response.Status} for a health check.");
         }
     }
 
@@ -80,7 +82,10 @@ internal sealed class ServiceProcess : IAsyncDisposable
     private async ValueTask<HttpConnection> ConnectAsync(int client)
     {
         if (!_connections.TryGetValue(client, out var connection))
-            _connections[client] = connection = await HttpConnection.OpenAsync(_address);
+        {
+            connection = await HttpConnection.OpenAsync(_address);
+            _connections[client] = connection;
+        }
         return connection;
     }
 }

@@ -6,6 +6,6 @@ internal static class Expectation
     public static void Check(bool isFree, bool expected, string name)
     {
         if (isFree != expected)
-            throw new InvalidOperationException(expected ? $"{name} was unexpectedly held." : $"{name} was granted while it was held.");
+            throw new InvalidOperationException(expected ? $"{name} was unexpectedly held." : $"{name} was acquired while it was held.");
     }
 }

@@ -30,7 +30,7 @@ internal sealed class RedLockParticipant(ConnectionMultiplexer connection, strin
     public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken)
     {
         var redLock = await _factory.CreateLockAsync(name, Expiry, Worker.MaxWait, _retry, cancellationToken);
-        return redLock.IsAcquired ? redLock : throw new TimeoutException($"RedLock.net did not get {name}: {redLock.Status}.");
+        return redLock.IsAcquired ? redLock : throw new TimeoutException($"RedLock.net failed to acquire {name}: {redLock.Status}.");
     }
 
     public void Dispose() => _factory.Dispose();

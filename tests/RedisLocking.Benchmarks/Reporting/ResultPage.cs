@@ -72,7 +72,10 @@ internal sealed class ResultPage
     {
         var start = $"<!-- results: {section} -->";
         var from = text.IndexOf(start, StringComparison.Ordinal);
-        var to = from < 0 ? from : text.IndexOf(End, from, StringComparison.Ordinal);
-        return to < 0 ? throw new UsageException($"{_path} has no '{start}' with '{End}' after it.") : (from + start.Length)..to;
+        var to = from < 0 ? -1 : text.IndexOf(End, from, StringComparison.Ordinal);
+        if (to < 0)
+            throw new UsageException($"{_path} has no '{start}' with '{End}' after it.");
+
+        return (from + start.Length)..to;
     }
 }

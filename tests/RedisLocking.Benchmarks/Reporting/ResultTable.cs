@@ -12,25 +12,26 @@ internal static class ResultTable
 
     /// <summary>Returns one table per unit. The first row of each table is its header.</summary>
     public static IEnumerable<IReadOnlyList<string[]>> Build(IEnumerable<Measurement> measurements) =>
-        measurements.GroupBy(measurement => measurement.Unit).Select(group => BuildOne(group.Key, [.. group]));
+        measurements.GroupBy(measurement => measurement.Unit).Select(group => BuildTable(group.Key, [.. group]));
 
-    private static List<string[]> BuildOne(string unit, Measurement[] measurements)
+    private static List<string[]> BuildTable(string unit, Measurement[] measurements)
     {
         var results = measurements.SelectMany(measurement => measurement.Results).ToArray();
-        string[] more = [.. results.SelectMany(result => result.More).Select(figure => figure.Name).Distinct()];
+        string[] detailNames = [.. results.SelectMany(result => result.More).Select(figure => figure.Name).Distinct()];
         var hasRounds = results.Any(result => result.Rounds.Count > 1);
         return
         [
-            ["case", "measured", unit, "ratio", .. hasRounds ? ["in rounds"] : Array.Empty<string>(), .. more],
-            .. measurements.SelectMany(measurement => measurement.Results.Select(result => Row(measurement, result, hasRounds, more))),
+            ["case", "measured", unit, "ratio", .. hasRounds ? ["in rounds"] : Array.Empty<string>(), .. detailNames],
+            .. measurements.SelectMany(measurement => measurement.Results.Select(result => BuildRow(measurement, result, hasRounds, detailNames))),
         ];
     }
 
-    private static string[] Row(Measurement measurement, Result result, bool hasRounds, string[] more)
+    private static string[] BuildRow(Measurement measurement, Result result, bool hasRounds, string[] detailNames)
     {
         var isFirst = ReferenceEquals(result, measurement.Results[0]);
         var ratio = measurement.CompareTo(result);
-        string[] range = hasRounds ? [isFirst ? Missing : $"{Text(ratio.Lowest)} to {Text(ratio.Highest)}"] : [];
+        var rangeText = isFirst ? Missing : $"{Text(ratio.Lowest)} to {Text(ratio.Highest)}";
+        string[] range = hasRounds ? [rangeText] : [];
         return
         [
             isFirst ? measurement.Case : Missing,
@@ -38,7 +39,10 @@ internal static class ResultTable
             Text(result.Value),
             isFirst ? Missing : Text(ratio.OfMedians),
             .. range,
-            .. more.Select(name => result.More.Where(figure => figure.Name == name).Select(figure => Text(figure.Value)).FirstOrDefault(Missing)),
+            .. detailNames.Select(name => result.More
+                .Where(figure => figure.Name == name)
+                .Select(figure => Text(figure.Value))
+                .FirstOrDefault(Missing)),
         ];
     }
 

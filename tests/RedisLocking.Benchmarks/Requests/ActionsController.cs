@@ -2,23 +2,23 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace RedisLocking.Benchmarks.Requests;
 
-/// <summary>One action in three forms, because the attribute of IdempotentAPI works only on controllers.</summary>
+/// <summary>Provides three variants of one action. The comparison uses a controller because IdempotentAPI's attribute works only on controllers.</summary>
 [Route("[action]/{id}")]
 public sealed class ActionsController : ControllerBase
 {
-    /// <summary>Without an attribute.</summary>
+    /// <summary>Handles a request without idempotency.</summary>
     [HttpPost]
-    public IActionResult Bare() => Answer();
+    public IActionResult Bare() => CreateResponse();
 
-    /// <summary>With the attribute of RedisLocking.</summary>
+    /// <summary>Handles a request with RedisLocking's attribute.</summary>
     [HttpPost]
     [Idempotent]
-    public IActionResult Ours() => Answer();
+    public IActionResult Ours() => CreateResponse();
 
-    /// <summary>With that of IdempotentAPI.</summary>
+    /// <summary>Handles a request with IdempotentAPI's attribute.</summary>
     [HttpPost]
     [IdempotentAPI.Filters.Idempotent(UseIdempotencyOption = true)]
-    public IActionResult Peer() => Answer();
+    public IActionResult Peer() => CreateResponse();
 
-    private OkObjectResult Answer() => Ok(new { Done = true });
+    private OkObjectResult CreateResponse() => Ok(new { Done = true });
 }

@@ -3,7 +3,7 @@ using Medallion.Threading;
 
 namespace RedisLocking.Benchmarks.Requests;
 
-/// <summary>DistributedLock behind the lock interface of IdempotentAPI.</summary>
+/// <summary>Implements IdempotentAPI's lock interface with DistributedLock.</summary>
 internal sealed class PeerAccessLocks(IDistributedLockProvider locks) : IDistributedAccessLockProvider
 {
     public IDistributedAccessLock TryAcquire(string resourceKey, TimeSpan acquireTimeout, CancellationToken cancellationToken = default) =>

@@ -13,10 +13,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Benchmarks.Requests;
 
-/// <summary>An application on Kestrel whose endpoints differ only in what they ask of Redis. The answer is JSON, which is sent in chunks.</summary>
+/// <summary>Hosts a Kestrel application whose endpoints differ only in their Redis calls. Responses are JSON with chunked encoding.</summary>
 internal static class RequestApp
 {
-    /// <summary>The title of the endpoint that asks nothing.</summary>
+    /// <summary>The title of the endpoint that doesn't call Redis.</summary>
     public const string Without = "without";
 
     public static readonly (string Path, string Title)[] Minimal =
@@ -28,7 +28,7 @@ internal static class RequestApp
     public static readonly (string Path, string Title)[] Actions =
         [(nameof(ActionsController.Ours), "[Idempotent]"), (nameof(ActionsController.Peer), "IdempotentAPI"), (nameof(ActionsController.Bare), Without)];
 
-    private static readonly IResult Answer = Results.Json("done");
+    private static readonly IResult DoneResult = Results.Json("done");
 
     private static readonly TimeSpan KeepFor = TimeSpan.FromSeconds(10);
 
@@ -40,15 +40,15 @@ internal static class RequestApp
         builder.Services.AddSingleton<ILockProvider>(locks).AddSingleton(locks.Answers);
         builder.Services.AddEndpointLocking(idempotency: options => options.DefaultPolicy = new IdempotencyPolicy { KeepFor = KeepFor });
         builder.Services.AddControllers();
-        AddPeer(builder.Services, redis, keyPrefix);
+        AddIdempotentApiBaseline(builder.Services, redis, keyPrefix);
         var app = builder.Build();
         app.MapControllers();
-        Map(app, redis, await RawLock.LoadAsync(redis), keyPrefix);
+        MapEndpoints(app, redis, await RawLock.LoadAsync(redis), keyPrefix);
         await app.StartAsync();
         return app;
     }
 
-    private static void AddPeer(IServiceCollection services, RedisClient redis, string keyPrefix)
+    private static void AddIdempotentApiBaseline(IServiceCollection services, RedisClient redis, string keyPrefix)
     {
         services.AddIdempotentAPI(new IdempotentAPI.Core.IdempotencyOptions
         {
@@ -60,33 +60,34 @@ internal static class RequestApp
         services.AddIdempotentAPIUsingDistributedCache();
         services.AddStackExchangeRedisCache(cache =>
         {
-            // The peer gives an entry and its lock the same name.
+            // IdempotentAPI uses the same name for a cache entry and its lock, so the cache needs a separate prefix.
             cache.InstanceName = $"{keyPrefix}:cache:";
             cache.ConnectionMultiplexerFactory = () => Task.FromResult<IConnectionMultiplexer>(redis.Connection);
         });
         services.AddSingleton<IDistributedAccessLockProvider>(new PeerAccessLocks(new RedisDistributedSynchronizationProvider(redis.Database)));
     }
 
-    // All of the same shape: what is compared is the lock, not a placeholder of the route.
-    private static void Map(WebApplication app, RedisClient redis, RawLock raw, string keyPrefix)
+    // The compared endpoints all have one route parameter, so that routing doesn't affect the comparison.
+    private static void MapEndpoints(WebApplication app, RedisClient redis, RawLock raw, string keyPrefix)
     {
-        app.MapPost("/freely/{id}", () => Answer);
+        app.MapPost("/freely/{id}", () => DoneResult);
         app.MapPost("/pinged/{id}", async () =>
         {
             await redis.Database.PingAsync();
             await redis.Database.PingAsync();
-            return Answer;
+            return DoneResult;
         });
         app.MapPost("/by-raw/{id}", async (string id) =>
         {
-            var (key, leaseId) = ((RedisKey)$"{keyPrefix}:raw:{{request:{id}}}", raw.NextId());
+            RedisKey key = $"{keyPrefix}:raw:{{request:{id}}}";
+            var leaseId = raw.NextId();
             if (await raw.TryAcquireAsync(key, leaseId))
                 await raw.ReleaseAsync(key, leaseId);
-            return Answer;
+            return DoneResult;
         });
-        app.MapPost("/locked/{id}", () => Answer).RequireLock("request:{id}");
-        app.MapPost("/once/{id}", () => Answer).RequireIdempotency();
-        app.MapPost("/both/{id}", () => Answer).RequireIdempotency().RequireLock("request:{id}");
+        app.MapPost("/locked/{id}", () => DoneResult).RequireLock("request:{id}");
+        app.MapPost("/once/{id}", () => DoneResult).RequireIdempotency();
+        app.MapPost("/both/{id}", () => DoneResult).RequireIdempotency().RequireLock("request:{id}");
 
         var uploadPolicy = new IdempotencyPolicy { KeepFor = KeepFor, MaxRequestBytes = 2 * Uploads.FileSize };
         app.MapPost(Uploads.PlainPath, (IFormFile file) => file.Length).DisableAntiforgery();

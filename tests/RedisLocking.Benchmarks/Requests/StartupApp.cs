@@ -8,7 +8,7 @@ namespace RedisLocking.Benchmarks.Requests;
 
 internal enum StartupVariant { WithoutLibrary, WithoutAttributes, WithAttributes }
 
-/// <summary>An application with many minimal APIs. It runs in a new process, serves one request, and prints the CPU time that it has used.</summary>
+/// <summary>Hosts an application with many minimal APIs. It runs in a new process, serves one request, and prints the CPU time that it has used.</summary>
 internal static class StartupApp
 {
     public const string Verb = "startup-app";

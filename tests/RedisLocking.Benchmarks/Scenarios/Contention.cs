@@ -25,6 +25,7 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
 {
     private static int _sequence;
 
+    /// <summary>Runs one turn, and verifies that the recorded holders excluded each other.</summary>
     /// <param name="participant">The name of the lock implementation.</param>
     /// <param name="kinds">The lock kinds, from which each acquisition picks one at random.</param>
     /// <param name="waiters">The number of waiters in each process.</param>
@@ -32,7 +33,9 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
     public async Task<ContentionResult> RunAsync(string participant, IReadOnlyList<LockKind> kinds, IReadOnlyList<int> waiters, TimeSpan work = default)
     {
         var before = await ServerCommands.ReadAsync(redis);
-        var request = new ContendRequest($"contended:{_sequence++}", participant, kinds, Waiters: 0, work, SharedStart.Soon(), turn);
+        var lockName = $"contended:{_sequence}";
+        _sequence++;
+        var request = new ContendRequest(lockName, participant, kinds, Waiters: 0, work, SharedStart.Soon(), turn);
         var replies = await workers.SendToAllAsync<ContendReply>(process => request with { Waiters = waiters[process] }, waiters.Count, turn);
         var commands = (await ServerCommands.ReadAsync(redis)).Since(before);
 

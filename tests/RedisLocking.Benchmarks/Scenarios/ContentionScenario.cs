@@ -12,13 +12,13 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
     private const int Processes = BenchmarkRun.SharedProcesses;
 
     private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(1);
-    private static readonly string[] Closest =
+    private static readonly string[] ClosestCompetitors =
         [RedisLockingParticipant.Title, RedisLockingParticipant.ShortTurnsTitle, DistributedLockParticipant.ShortPausesTitle];
 
-    public static ContentionScenario Mutex { get; } = new("mutex", "waiters take one mutex in turn", [LockKind.Mutex], ParticipantSet.WithMutexes);
+    public static ContentionScenario Mutex { get; } = new("mutex", "waiters acquire one mutex in turn", [LockKind.Mutex], ParticipantSet.WithMutexes);
 
     public static ContentionScenario Semaphore { get; } =
-        new("semaphore", $"waiters take one of {ParticipantSet.Permits} permits in turn", [LockKind.Permit], ParticipantSet.WithPermits);
+        new("semaphore", $"waiters acquire one of {ParticipantSet.Permits} permits in turn", [LockKind.Permit], ParticipantSet.WithPermits);
 
     public static ContentionScenario ReadWrite { get; } =
         new(
@@ -37,24 +37,24 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
     {
         await using var redis = await run.ConnectAsync();
         var turn = run.Turn(seconds: 1, quickSeconds: 0.3);
-        var near = new Contention(await run.ConnectSharedWorkersAsync(run.Endpoint), redis, turn);
+        var local = new Contention(await run.ConnectSharedWorkersAsync(run.Endpoint), redis, turn);
         string[] all = [participants[0], RedisLockingParticipant.ShortTurnsTitle, .. participants.Skip(1)];
         int[] spread = [.. Enumerable.Repeat(Waiters / Processes, Processes)];
-        yield return await MeasureAsync(run, "1 process", all, near, [Waiters]);
-        yield return await MeasureAsync(run, $"{Processes} processes", all, near, spread);
+        yield return await MeasureAsync(run, "1 process", all, local, [Waiters]);
+        yield return await MeasureAsync(run, $"{Processes} processes", all, local, spread);
 
         // This is the worst case for a queue: every handoff crosses processes, whereas in another library the holder reacquires immediately.
         if (this == Mutex)
-            yield return await MeasureAsync(run, $"{Processes} processes, 1 waiter each", Closest, near, [.. Enumerable.Repeat(1, Processes)]);
+            yield return await MeasureAsync(run, $"{Processes} processes, 1 waiter each", ClosestCompetitors, local, [.. Enumerable.Repeat(1, Processes)]);
 
         if (run.Network is null)
             yield break;
-        var far = new Contention(await run.ConnectSharedWorkersAsync(run.Network.Endpoint), redis, turn);
-        yield return await MeasureAsync(run, $"{Processes} processes, network, work", all, far, spread, Work);
+        var remote = new Contention(await run.ConnectSharedWorkersAsync(run.Network.Endpoint), redis, turn);
+        yield return await MeasureAsync(run, $"{Processes} processes, network, work", all, remote, spread, Work);
         if (this != Mutex)
             yield break;
-        yield return await MeasureAsync(run, $"{Processes} processes, network, 10 ms of work", Closest, far, spread, 10 * Work);
-        yield return await MeasureAsync(run, "16 waiters against 1, network, work", Closest, far, [16, 1], Work);
+        yield return await MeasureAsync(run, $"{Processes} processes, network, 10 ms of work", ClosestCompetitors, remote, spread, 10 * Work);
+        yield return await MeasureAsync(run, "16 waiters against 1, network, work", ClosestCompetitors, remote, [16, 1], Work);
     }
 
     private async Task<Measurement> MeasureAsync(
@@ -64,11 +64,11 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
             [.. compared.Select(participant => (Func<Task<ContentionResult>>)(() => contention.RunAsync(participant, kinds, waiters, work)))]);
         var measurement = new Measurement(Name, title, "grants/s");
         foreach (var (participant, results) in compared.Zip(rounds))
-            measurement.Add(participant, results.Select(result => result.PerSecond), [.. Details(results, waiters)]);
+            measurement.Add(participant, results.Select(result => result.PerSecond), [.. GetDetails(results, waiters)]);
         return measurement;
     }
 
-    private IEnumerable<(string Name, double Value)> Details(IReadOnlyList<ContentionResult> results, int[] waiters)
+    private IEnumerable<(string Name, double Value)> GetDetails(IReadOnlyList<ContentionResult> results, int[] waiters)
     {
         yield return ("p50 ms", results.Median(result => result.Waits.Microseconds(0.5)) / 1000);
         yield return ("longest ms", results.Max(result => result.LongestWait).TotalMilliseconds);
@@ -77,7 +77,8 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
         if (waiters is [> 1, 1])
             yield return ("of the one", results.Max(result => result.LongestWaitOfLast).TotalMilliseconds);
         yield return ("commands", results.Median(result => result.Commands));
-        if (results.SelectMany(result => result.Holds).ToArray() is { Length: > 0 } holds)
+        var holds = results.SelectMany(result => result.Holds).ToArray();
+        if (holds.Length > 0)
             yield return ("work ms", holds.Median(hold => Stopwatch.GetElapsedTime(hold.From, hold.Until).TotalMilliseconds));
     }
 }

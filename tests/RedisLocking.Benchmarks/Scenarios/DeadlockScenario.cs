@@ -15,7 +15,7 @@ internal sealed class DeadlockScenario : IScenario
 
     public string Name => "deadlock";
 
-    public string Summary => "take random pairs of locks one by one, with and without detection";
+    public string Summary => "acquire random pairs of locks one by one, with and without detection";
 
     public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(190);
 
@@ -51,6 +51,7 @@ internal sealed class DeadlockScenario : IScenario
     private static Task<DeadlockReply[]> TakeTurnAsync(WorkerPool workers, DeadlockOptions options, TimeSpan length, TimeSpan wait)
     {
         var startAt = SharedStart.Soon();
-        return workers.SendToAllAsync<DeadlockReply>(_ => new DeadlockRequest(options, Locks, TasksEach, wait, startAt, length), expectedDuration: length + wait);
+        return workers.SendToAllAsync<DeadlockReply>(
+            _ => new DeadlockRequest(options, Locks, TasksEach, wait, startAt, length), expectedDuration: length + wait);
     }
 }

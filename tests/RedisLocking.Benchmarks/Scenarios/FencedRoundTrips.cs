@@ -17,10 +17,16 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
     {
         _proxy = TcpProxy.Start(postgres.Port);
         _source = NpgsqlDataSource.Create($"{postgres.ConnectionString};Port={_proxy.Port};Database=shop_{Guid.NewGuid():N}");
-        _plain = new ServiceCollection().AddDbContext<ShopDb>(options => options.UseNpgsql(_source)).BuildServiceProvider();
-        _fenced = new ServiceCollection().AddDbContext<ShopDb>(options => options.UseNpgsql(_source)).AddFencing<ShopDb>().BuildServiceProvider();
-        _guarded = new ServiceCollection().AddLogging().AddInMemoryLocking().AddDbContext<ShopDb>(options => options.UseNpgsql(_source))
-            .AddFencing<ShopDb>(options => options.GuardOwnTransactions = true).BuildServiceProvider();
+        _plain = CreateServices().BuildServiceProvider();
+        _fenced = CreateServices().AddFencing<ShopDb>().BuildServiceProvider();
+        _guarded = new ServiceCollection()
+            .AddLogging()
+            .AddInMemoryLocking()
+            .AddDbContext<ShopDb>(options => options.UseNpgsql(_source))
+            .AddFencing<ShopDb>(options => options.GuardOwnTransactions = true)
+            .BuildServiceProvider();
+
+        IServiceCollection CreateServices() => new ServiceCollection().AddDbContext<ShopDb>(options => options.UseNpgsql(_source));
     }
 
     public static async Task<FencedRoundTrips> StartAsync(PostgresServer postgres)
@@ -38,17 +44,20 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
     public async Task<IReadOnlyList<(string Case, long Fenced, long Plain)>> CountAsync()
     {
         await using var locks = new InMemoryLockProvider();
-        await using var one = await locks.Mutex("product:1").AcquireAsync(TimeSpan.Zero);
-        await using var three = await locks.AllOf(["a", "b", "c"]).AcquireAsync(TimeSpan.Zero);
+        await using var singleLease = await locks.Mutex("product:1").AcquireAsync(TimeSpan.Zero);
+        await using var multiLease = await locks.AllOf(["a", "b", "c"]).AcquireAsync(TimeSpan.Zero);
         var fence = new SqlFence();
         var sql = await CountAsync(() => BuyWithSqlAsync(_ => Task.CompletedTask));
         var entities = await CountAsync(() => BuyInTransactionAsync(_plain, lease: null));
         return
         [
-            ("SqlFence", await CountAsync(() => BuyWithSqlAsync(transaction => fence.GuardAsync(transaction, one))), sql),
-            ("SqlFence, three locks, idle limit", await CountAsync(() => BuyWithSqlAsync(transaction => fence.GuardAsync(transaction, three, TimeSpan.FromSeconds(30)))), sql),
-            ("EF Core, GuardAsync", await CountAsync(() => BuyInTransactionAsync(_fenced, one)), entities),
-            ("EF Core, [Fenced]", await CountAsync(() => BuyAsHandlerAsync(one)), entities),
+            ("SqlFence", await CountAsync(() => BuyWithSqlAsync(transaction => fence.GuardAsync(transaction, singleLease))), sql),
+            (
+                "SqlFence, three locks, idle limit",
+                await CountAsync(() => BuyWithSqlAsync(transaction => fence.GuardAsync(transaction, multiLease, TimeSpan.FromSeconds(30)))),
+                sql),
+            ("EF Core, GuardAsync", await CountAsync(() => BuyInTransactionAsync(_fenced, singleLease)), entities),
+            ("EF Core, [Fenced]", await CountAsync(() => BuyAsHandlerAsync(singleLease)), entities),
             ("EF Core, GuardOwnTransactions", await CountAsync(() => SendAsync(new Buy(), _ => BuyInTransactionAsync(_guarded, lease: null))), entities),
             await CompareAsync("the same, a query and a save without a transaction", new Buy(), BuyAsync),
             await CompareAsync("the same under three locks", new BuyThree(), BuyAsync),
@@ -73,7 +82,8 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
 
     private static async Task BuyAsync(ShopDb db)
     {
-        (await db.Set<Product>().SingleAsync()).Stock--;
+        var product = await db.Set<Product>().SingleAsync();
+        product.Stock--;
         await db.SaveChangesAsync();
     }
 
@@ -92,14 +102,15 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
         await transaction.CommitAsync();
     });
 
-    // What the adapters do around a handler.
-    private Task BuyAsHandlerAsync(ILockLease lease) => InScopeAsync(_fenced, (scope, db) => ((IFencedWork)new FencedAttribute<ShopDb>()).RunAsync(scope, async transaction =>
-    {
-        await transaction.GuardAsync(lease);
-        await BuyAsync(db);
-        await transaction.CommitAsync();
-        return true;
-    }));
+    // Runs the update in a fenced transaction, as the adapters do for a [Fenced] handler.
+    private Task BuyAsHandlerAsync(ILockLease lease) => InScopeAsync(_fenced, (scope, db) =>
+        ((IFencedWork)new FencedAttribute<ShopDb>()).RunAsync(scope, async transaction =>
+        {
+            await transaction.GuardAsync(lease);
+            await BuyAsync(db);
+            await transaction.CommitAsync();
+            return true;
+        }));
 
     private Task SendAsync(object message, Func<ShopDb, Task> handler) =>
         InScopeAsync(_guarded, (scope, db) => scope.GetRequiredService<IMessageLocks>().RunAsync(message, scope, _ => handler(db)));
@@ -119,7 +130,7 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
         await transaction.CommitAsync();
     }
 
-    // The first run may open a connection.
+    // Only the second run is counted, because the first might open a connection.
     private async Task<long> CountAsync(Func<Task> transaction)
     {
         await transaction();

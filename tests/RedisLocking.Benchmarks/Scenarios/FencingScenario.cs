@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>The round trips of a transaction on PostgreSQL, with fencing and without.</summary>
+/// <summary>Counts the round trips of a PostgreSQL transaction, with and without fencing.</summary>
 internal sealed class FencingScenario : IScenario
 {
     public string Name => "fencing";

@@ -37,7 +37,7 @@ internal sealed class HandoffScenario : IScenario
     private async Task<Measurement> MeasureAsync(BenchmarkRun run, string title, string endpoint)
     {
         var workers = await run.ConnectSharedWorkersAsync(endpoint);
-        var turns = ParticipantSet.WithMutexes.Select(participant => new Turns(workers, $"handoff:{title}", participant)).ToArray();
+        var turns = ParticipantSet.WithMutexes.Select(participant => new HandoffRunner(workers, $"handoff:{title}", participant)).ToArray();
         var length = run.Turn(seconds: 1, quickSeconds: 0.2);
         var rounds = await run.AlternateAsync([.. turns.Select(turn => (Func<Task<Round>>)(() => turn.RunAsync(length)))]);
 
@@ -54,7 +54,7 @@ internal sealed class HandoffScenario : IScenario
     private sealed record Round(IReadOnlyList<double> Handoffs, IReadOnlyList<double> RoundTrips);
 
     /// <summary>Passes a participant's lock back and forth between two workers, with a PING between handoffs.</summary>
-    private sealed class Turns(WorkerPool workers, string name, string participant)
+    private sealed class HandoffRunner(WorkerPool workers, string name, string participant)
     {
         private readonly AcquireRequest _acquire = new(name, participant);
 
@@ -68,7 +68,8 @@ internal sealed class HandoffScenario : IScenario
             for (var clock = new TurnClock(length); clock.IsRunning || handoffs.Count == 0;)
             {
                 var acquire = waiter.SendAsync<AcquiredReply>(_acquire, Worker.MaxWait);
-                var released = await holder.SendAsync<ReleasedReply>(new ReleaseRequest(HoldTime + TimeSpan.FromMilliseconds(Random.Shared.Next(HoldSpreadMs))));
+                var holdTime = HoldTime + TimeSpan.FromMilliseconds(Random.Shared.Next(HoldSpreadMs));
+                var released = await holder.SendAsync<ReleasedReply>(new ReleaseRequest(holdTime));
                 var acquired = await acquire;
                 (holder, waiter) = (waiter, holder);
                 if (Stopwatch.GetElapsedTime(acquired.AskedAt, released.CalledAt) >= MinWait)

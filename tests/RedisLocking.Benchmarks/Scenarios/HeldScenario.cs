@@ -31,12 +31,12 @@ internal sealed class HeldScenario : IScenario
         var seconds = windows * Window.TotalSeconds;
 
         yield return new Measurement(Name, $"{Leases:N0} locks for {seconds} s", "share of a core")
-            .Add(RedisLockingParticipant.Title, ours.CpuShares, Details(ours, seconds))
-            .Add("a timer for each lock", baseline.CpuShares, Details(baseline, seconds))
-            .Add("RedisLocking, one session", session.CpuShares, Details(session, seconds));
+            .Add(RedisLockingParticipant.Title, ours.CpuShares, GetDetails(ours, seconds))
+            .Add("a timer for each lock", baseline.CpuShares, GetDetails(baseline, seconds))
+            .Add("RedisLocking, one session", session.CpuShares, GetDetails(session, seconds));
     }
 
-    private static (string Name, double Value)[] Details(HoldReply reply, double seconds) =>
+    private static (string Name, double Value)[] GetDetails(HoldReply reply, double seconds) =>
     [
         ("bytes", reply.BytesPerLease),
         ("timers", reply.Timers),

@@ -14,7 +14,7 @@ internal sealed class HistoryScenario : IScenario
     private const int Keys = 100;
 
     // History always retains the versions from the last minute. Revisions are in microseconds.
-    private const long TwoMinutes = 120_000_000;
+    private const long TwoMinutesInMicroseconds = 120_000_000;
 
     public string Name => "history";
 
@@ -25,7 +25,7 @@ internal sealed class HistoryScenario : IScenario
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
-        yield return await WriteAsync(run, redis);
+        yield return await MeasureWritesAsync(run, redis);
 
         await using var etcd = await EtcdServer.TryStartAsync(run.Stop);
         yield return await WatchDelays.MeasureAsync(run, new Measurement(Name, "2 processes", "µs"), run.Endpoint, etcd?.Address);
@@ -37,7 +37,7 @@ internal sealed class HistoryScenario : IScenario
             run, new Measurement(Name, "2 processes, network", "µs"), run.Network.Endpoint, toEtcd is null ? null : new Uri($"http://{toEtcd.Endpoint}"));
     }
 
-    private async Task<Measurement> WriteAsync(BenchmarkRun run, RedisClient redis)
+    private async Task<Measurement> MeasureWritesAsync(BenchmarkRun run, RedisClient redis)
     {
         await using var kept = redis.OpenStore(run.KeyPrefix + "-kept");
         await using var plain = redis.OpenStore(run.KeyPrefix + "-plain");
@@ -51,7 +51,7 @@ internal sealed class HistoryScenario : IScenario
             {
                 // Advance the revision so that the previous turn's versions are old, and this turn removes as many versions as it adds.
                 var last = (await kept.PutAsync("0", 0)).ModifyRevision;
-                await redis.Database.StringSetAsync($"{run.KeyPrefix}-kept:revision", $"h{last + TwoMinutes}");
+                await redis.Database.StringSetAsync($"{run.KeyPrefix}-kept:revision", $"h{last + TwoMinutesInMicroseconds}");
                 return await MeasureAsync(kept);
             },
             () => MeasureAsync(plain));
@@ -63,9 +63,10 @@ internal sealed class HistoryScenario : IScenario
         // Record the server's CPU time, which doesn't depend on other load on the machine.
         async Task<(LoadResult Load, double Server)> MeasureAsync(RedisVersionedStore store)
         {
-            var before = await ProcessorTimeAsync(redis);
+            var before = await ReadProcessorTimeAsync(redis);
             var load = await PutAsync(store);
-            return (load, (await ProcessorTimeAsync(redis) - before).TotalMicroseconds / load.Operations);
+            var processorTime = await ReadProcessorTimeAsync(redis) - before;
+            return (load, processorTime.TotalMicroseconds / load.Operations);
         }
 
         Task<LoadResult> PutAsync(RedisVersionedStore store) => Load.RunAsync(
@@ -80,7 +81,7 @@ internal sealed class HistoryScenario : IScenario
             run.Stop);
     }
 
-    private static async Task<TimeSpan> ProcessorTimeAsync(RedisClient redis)
+    private static async Task<TimeSpan> ReadProcessorTimeAsync(RedisClient redis)
     {
         var info = await redis.ReadInfoAsync("cpu");
         return TimeSpan.FromSeconds(

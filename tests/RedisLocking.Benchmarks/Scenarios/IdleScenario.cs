@@ -20,17 +20,18 @@ internal sealed class IdleScenario : IScenario
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         var waiters = run.Options.Quick ? 500 : 10_000;
-        await using var distinct = new Case(run, $"{waiters:N0} on distinct locks", Awaited.DistinctLocks, holders: waiters, waiters);
-        await using var semaphore = new Case(run, $"{waiters:N0} on one semaphore", Awaited.OneSemaphore, ParticipantSet.Permits, waiters);
-        await using var election = new Case(run, "1 standby candidate", Awaited.Election, holders: 1, waiters: 1);
-        Case[] cases = [distinct, semaphore, election];
+        await using var distinct = new IdleCase(run, $"{waiters:N0} on distinct locks", Awaited.DistinctLocks, holders: waiters, waiters);
+        await using var semaphore = new IdleCase(run, $"{waiters:N0} on one semaphore", Awaited.OneSemaphore, ParticipantSet.Permits, waiters);
+        await using var election = new IdleCase(run, "1 standby candidate", Awaited.Election, holders: 1, waiters: 1);
+        IdleCase[] cases = [distinct, semaphore, election];
         foreach (var idleCase in cases)
             await idleCase.StartAsync();
 
         // Let the waiters settle, because a new waiter polls more often. The window is a multiple of the renewal and polling intervals.
         await Task.Delay(run.Turn(seconds: 20, quickSeconds: 1), run.Stop);
         var window = run.Turn(seconds: 30, quickSeconds: 2);
-        var costs = await Task.WhenAll(cases.Select(idleCase => Task.WhenAll(idleCase.WithWaiters.CountAsync(window), idleCase.Without.CountAsync(window))));
+        var costs = await Task.WhenAll(
+            cases.Select(idleCase => Task.WhenAll(idleCase.WithWaiters.CountAsync(window), idleCase.WithoutWaiters.CountAsync(window))));
         var freeLocks = await CompareFreeLocksAsync(run, [distinct, semaphore]);
 
         foreach (var (idleCase, cost) in cases.Zip(costs))
@@ -39,7 +40,7 @@ internal sealed class IdleScenario : IScenario
             yield return measurement;
     }
 
-    private async Task<Measurement> ServeAsync(Case idleCase, IdleCost with, IdleCost without)
+    private async Task<Measurement> ServeAsync(IdleCase idleCase, IdleCost with, IdleCost without)
     {
         var (served, time) = await idleCase.WithWaiters.ServeAsync();
         // The memory of a single waiter is below the measurement noise.
@@ -55,18 +56,18 @@ internal sealed class IdleScenario : IScenario
     }
 
     // The turns together last about as long as a waiter's longest polling interval, so they include polls even if those come in bursts.
-    private async Task<IEnumerable<Measurement>> CompareFreeLocksAsync(BenchmarkRun run, Case[] cases)
+    private async Task<IEnumerable<Measurement>> CompareFreeLocksAsync(BenchmarkRun run, IdleCase[] cases)
     {
         var turn = run.Turn(seconds: 0.12, quickSeconds: 0.01);
-        var sites = cases.SelectMany(idleCase => new[] { idleCase.WithWaiters, idleCase.Without });
+        var sites = cases.SelectMany(idleCase => new[] { idleCase.WithWaiters, idleCase.WithoutWaiters });
         var turns = await run.AlternateAsync(FreeLocks.TurnsInRound, [.. sites.Select(site => (Func<Task<double>>)(() => site.MeasureFreeLocksAsync(turn)))]);
         var times = turns.Select(rates => rates.Chunk(FreeLocks.TurnsInRound).Select(round => 1e6 / round.Average()));
         return cases.Zip(
             times.Chunk(2),
-            (idleCase, both) => new Measurement(Name, idleCase.Title, "µs of a free lock").Add("beside them", both[0]).Add("without them", both[1]));
+            (idleCase, both) => new Measurement(Name, idleCase.Title, "µs of a free lock").Add("with waiters", both[0]).Add("without waiters", both[1]));
     }
 
-    private sealed class Case(BenchmarkRun run, string title, Awaited awaited, int holders, int waiters) : IAsyncDisposable
+    private sealed class IdleCase(BenchmarkRun run, string title, Awaited awaited, int holders, int waiters) : IAsyncDisposable
     {
         public string Title => title;
 
@@ -74,14 +75,14 @@ internal sealed class IdleScenario : IScenario
 
         public IdleSite WithWaiters { get; } = new(run, awaited);
 
-        public IdleSite Without { get; } = new(run, awaited);
+        public IdleSite WithoutWaiters { get; } = new(run, awaited);
 
-        public Task StartAsync() => Task.WhenAll(WithWaiters.StartAsync(holders, waiters), Without.StartAsync(holders, waiters: 0));
+        public Task StartAsync() => Task.WhenAll(WithWaiters.StartAsync(holders, waiters), WithoutWaiters.StartAsync(holders, waiters: 0));
 
         public async ValueTask DisposeAsync()
         {
             await WithWaiters.DisposeAsync();
-            await Without.DisposeAsync();
+            await WithoutWaiters.DisposeAsync();
         }
     }
 }

@@ -38,11 +38,10 @@ internal sealed class IdleSite(BenchmarkRun run, Awaited awaited) : IAsyncDispos
         await Task.Delay(window, run.Stop);
         var commands = (await ServerCommands.ReadAsync(_redis!)).Since(before);
         var seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
-        return new IdleCost(
-            commands.All / seconds,
-            commands.Scripts / seconds,
-            (await Worker.SendAsync<NumberReply>(new WeighWaitersRequest())).Value,
-            double.Parse((await _redis!.ReadInfoAsync("memory"))["used_memory"], CultureInfo.InvariantCulture));
+        var heapGrowth = await Worker.SendAsync<NumberReply>(new WeighWaitersRequest());
+        var memory = await _redis!.ReadInfoAsync("memory");
+        var serverBytes = double.Parse(memory["used_memory"], CultureInfo.InvariantCulture);
+        return new IdleCost(commands.All / seconds, commands.Scripts / seconds, heapGrowth.Value, serverBytes);
     }
 
     /// <summary>Returns the acquire and release pairs per second of one caller in the worker process.</summary>

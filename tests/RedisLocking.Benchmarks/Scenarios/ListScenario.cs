@@ -9,6 +9,7 @@ namespace RedisLocking.Benchmarks.Scenarios;
 internal sealed class ListScenario : IScenario
 {
     private const int PageSize = 100;
+    private const int MeasuredPages = 1000;
     private const int BatchSize = 1000;
 
     // Writes lock keys in the provider's format, a thousand per call.
@@ -31,14 +32,14 @@ internal sealed class ListScenario : IScenario
         await using var redis = await run.ConnectAsync();
         await using var locks = redis.CreateProvider(run.KeyPrefix);
         var count = run.Options.Quick ? 100_000 : 1_000_000;
-        await ForAllAsync(redis, run, count, CreateLocksScript);
+        await RunInBatchesAsync(redis, run, count, CreateLocksScript);
         var slowBefore = await GetSlowLogLengthAsync(redis);
 
         var ours = new LatencyHistogram();
         var raw = new LatencyHistogram();
         string? cursor = null;
-        var scanned = "0";
-        for (var page = 0; page < 1000; page++)
+        var scanCursor = "0";
+        for (var page = 0; page < MeasuredPages; page++)
         {
             run.Stop.ThrowIfCancellationRequested();
             var startedAt = Stopwatch.GetTimestamp();
@@ -46,12 +47,13 @@ internal sealed class ListScenario : IScenario
             ours.Add(Stopwatch.GetTimestamp() - startedAt);
 
             startedAt = Stopwatch.GetTimestamp();
-            scanned = (string)((RedisResult[])(await redis.Database.ExecuteAsync("SCAN", scanned, "COUNT", PageSize))!)[0]!;
+            var scanReply = await redis.Database.ExecuteAsync("SCAN", scanCursor, "COUNT", PageSize);
+            scanCursor = (string)((RedisResult[])scanReply!)[0]!;
             raw.Add(Stopwatch.GetTimestamp() - startedAt);
         }
 
         var slow = await GetSlowLogLengthAsync(redis) - slowBefore;
-        await ForAllAsync(redis, run, count, DeleteLocksScript);
+        await RunInBatchesAsync(redis, run, count, DeleteLocksScript);
         foreach (var (fraction, name) in new[] { (0.5, "p50"), (0.99, "p99") })
         {
             yield return new Measurement(Name, $"a page of {PageSize} of {count:N0} locks, {name}", "ms")
@@ -62,7 +64,7 @@ internal sealed class ListScenario : IScenario
         yield return await EntryListings.MeasureAsync(run, Name, count);
     }
 
-    private static async Task ForAllAsync(RedisClient redis, BenchmarkRun run, int count, string script)
+    private static async Task RunInBatchesAsync(RedisClient redis, BenchmarkRun run, int count, string script)
     {
         for (var first = 0; first < count; first += BatchSize)
             await redis.Database.ScriptEvaluateAsync(script, values: [first, BatchSize, run.KeyPrefix]);

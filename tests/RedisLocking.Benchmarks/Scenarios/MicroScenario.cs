@@ -18,7 +18,7 @@ internal sealed class MicroScenario : IScenario
 {
     private static readonly (string Title, string Baseline, Type Benchmarks)[] Cases =
     [
-        ("refusal, held in the same process", "SemaphoreSlim", typeof(RefusalBenchmarks)),
+        ("failed acquire, held in the same process", "SemaphoreSlim", typeof(RefusalBenchmarks)),
         ("acquire and release in memory", "SemaphoreSlim", typeof(InMemoryBenchmarks)),
         ("a request to an endpoint without a lock", "a pipeline without UseLocking", typeof(UnlockedEndpointBenchmarks)),
         ("a request to an endpoint under its lock in memory", "both without UseLocking", typeof(LockedEndpointBenchmarks)),
@@ -43,11 +43,13 @@ internal sealed class MicroScenario : IScenario
             {
                 run.Stop.ThrowIfCancellationRequested();
                 var log = new AccumulationLogger();
-                var config = Config(artifacts.FullName, run.Options, log);
+                var config = CreateConfig(artifacts.FullName, run.Options, log);
                 var summary = await Task.Run(() => BenchmarkRunner.Run(benchmarks, config), run.Stop);
+                var (time, bytes) = GetResult(summary, "Ours", log);
+                var (baselineTime, baselineBytes) = GetResult(summary, "Baseline", log);
                 yield return new Measurement(Name, title, "ns")
-                    .Add(RedisLockingParticipant.Title, [Median(summary, "Ours", log, out var bytes)], ("bytes", bytes))
-                    .Add(baseline, [Median(summary, "Baseline", log, out var baselineBytes)], ("bytes", baselineBytes));
+                    .Add(RedisLockingParticipant.Title, [time], ("bytes", bytes))
+                    .Add(baseline, [baselineTime], ("bytes", baselineBytes));
             }
         }
         finally
@@ -58,7 +60,7 @@ internal sealed class MicroScenario : IScenario
 
     // Run in this process, because a generated project would inherit this repository's build rules. The toolchain that emits code isn't used
     // because it doesn't await an async setup.
-    private static ManualConfig Config(string artifacts, CommandLine.BenchmarkOptions options, ILogger log) =>
+    private static ManualConfig CreateConfig(string artifacts, CommandLine.BenchmarkOptions options, ILogger log) =>
         ManualConfig.CreateEmpty()
             .AddJob((options.Quick ? Job.Dry : Job.ShortRun.WithIterationCount(Math.Max(5, options.Rounds))).WithToolchain(InProcessNoEmitToolchain.Instance))
             .AddColumnProvider(DefaultColumnProviders.Instance)
@@ -66,13 +68,13 @@ internal sealed class MicroScenario : IScenario
             .AddLogger(log)
             .WithArtifactsPath(artifacts);
 
-    private static double Median(Summary summary, string method, AccumulationLogger log, out double bytes)
+    private static (double MedianTime, double Bytes) GetResult(Summary summary, string method, AccumulationLogger log)
     {
         var report = summary.Reports.SingleOrDefault(report => report.BenchmarkCase.Descriptor.WorkloadMethod.Name == method);
         if (report is not { Success: true, ResultStatistics: { } statistics })
             throw new InvalidOperationException($"BenchmarkDotNet did not measure {summary.Title}.{method}.{Environment.NewLine}{log.GetLog()}");
 
-        bytes = report.GcStats.GetBytesAllocatedPerOperation(report.BenchmarkCase) ?? 0;
-        return statistics.Median;
+        double bytes = report.GcStats.GetBytesAllocatedPerOperation(report.BenchmarkCase) ?? 0;
+        return (statistics.Median, bytes);
     }
 }

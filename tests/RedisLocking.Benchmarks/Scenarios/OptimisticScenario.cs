@@ -35,19 +35,21 @@ internal sealed class OptimisticScenario : IScenario
         var raw = await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => WatchedCounter.ConnectAsync(run.Endpoint, $"{run.KeyPrefix}:raw:{worker}")));
         var sequence = store.Sequence("bench");
         var turn = run.Turn(seconds: 0.5, quickSeconds: 0.1);
-        long attempts = 0, lateAttempts = 0;
+        long attempts = 0, conflicts = 0;
 
-        var alone = await run.AlternateAsync(
-            () => Load.RunAsync(Workers, turn, (worker, clock) => RepeatAsync(clock, () => AddAsync(store, $"own:{worker}")), run.Stop),
+        var uncontended = await run.AlternateAsync(
+            () => Load.RunAsync(Workers, turn, (worker, clock) => RepeatAsync(clock, () => IncrementAsync(store, $"own:{worker}")), run.Stop),
             () => Load.RunAsync(Workers, turn, (worker, clock) => RepeatAsync(clock, async () => await raw[worker].TryAddAsync()), run.Stop));
-        yield return Compare("entries of their own", "additions/s", "transactions of the store", "WATCH, MULTI, EXEC", alone);
+        yield return Compare("entries of their own", "additions/s", "transactions of the store", "WATCH, MULTI, EXEC", uncontended);
 
         var shared = await run.AlternateAsync(
-            () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, () => AddAsync(store, $"shared:{Random.Shared.Next(SharedKeys)}")), run.Stop),
+            () => Load.RunAsync(
+                Workers, turn, (_, clock) => RepeatAsync(clock, () => IncrementAsync(store, $"shared:{Random.Shared.Next(SharedKeys)}")), run.Stop),
             () => Load.RunAsync(
                 Workers,
                 turn,
-                (_, clock) => RepeatAsync(clock, () => AddByConditionAsync(redis.Database, $"{run.KeyPrefix}:raw:shared:{Random.Shared.Next(SharedKeys)}")),
+                (_, clock) => RepeatAsync(
+                    clock, () => IncrementWithConditionAsync(redis.Database, $"{run.KeyPrefix}:raw:shared:{Random.Shared.Next(SharedKeys)}")),
                 run.Stop));
         yield return Compare(
             $"{SharedKeys} entries",
@@ -55,7 +57,7 @@ internal sealed class OptimisticScenario : IScenario
             "transactions of the store",
             "client's transactions with conditions",
             shared,
-            ("share of late attempts", (double)lateAttempts / attempts));
+            ("share of late attempts", (double)conflicts / attempts));
 
         var blocks = sequence.InBlocksOf(BlockSize);
         var numbers = await run.AlternateAsync(
@@ -73,7 +75,7 @@ internal sealed class OptimisticScenario : IScenario
         foreach (var connection in raw)
             await connection.DisposeAsync();
 
-        async Task AddByConditionAsync(IDatabase database, RedisKey key)
+        async Task IncrementWithConditionAsync(IDatabase database, RedisKey key)
         {
             while (true)
             {
@@ -84,7 +86,7 @@ internal sealed class OptimisticScenario : IScenario
                 Interlocked.Increment(ref attempts);
                 if (await transaction.ExecuteAsync())
                     return;
-                Interlocked.Increment(ref lateAttempts);
+                Interlocked.Increment(ref conflicts);
             }
         }
     }
@@ -98,7 +100,7 @@ internal sealed class OptimisticScenario : IScenario
         params (string Name, double Value)[] baselineDetails) =>
         new Measurement(Name, $"{Workers} workers, {title}", unit).Add(ours, rounds[0]).Add(baseline, rounds[1], baselineDetails);
 
-    private static Task AddAsync(RedisVersionedStore store, string key) =>
+    private static Task IncrementAsync(RedisVersionedStore store, string key) =>
         store.RunAsync(async tx => tx.Put(key, await tx.GetAsync<int>(key) + 1), RetryOptions);
 
     private static async Task<long> RepeatAsync(TurnClock clock, Func<Task> operation)

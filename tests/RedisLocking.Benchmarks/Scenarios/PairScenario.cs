@@ -59,6 +59,9 @@ internal sealed class PairScenario : IScenario
             yield return await CompareAsync(run, "mutex, network", workers, participants);
     }
 
-    private Task<Measurement> CompareAsync(BenchmarkRun run, string title, int workers, IParticipant[] participants) =>
-        FreeLocks.CompareAsync(run, new Measurement(Name, $"{title}, {(workers == 1 ? "1 worker" : $"{workers} workers")}", "pairs/s"), workers, participants);
+    private Task<Measurement> CompareAsync(BenchmarkRun run, string title, int workers, IParticipant[] participants)
+    {
+        var concurrency = workers == 1 ? "1 worker" : $"{workers} workers";
+        return FreeLocks.CompareAsync(run, new Measurement(Name, $"{title}, {concurrency}", "pairs/s"), workers, participants);
+    }
 }

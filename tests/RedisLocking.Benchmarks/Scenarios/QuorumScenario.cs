@@ -40,28 +40,28 @@ internal sealed class QuorumScenario : IScenario
             () => contention.RunAsync(RedisLockingParticipant.Title, [LockKind.Mutex], waiters),
             () => contention.RunAsync(RawParticipant.Title, [LockKind.Mutex], waiters));
         yield return new Measurement(Name, "64 waiters, 8 processes", "grants/s")
-            .Add("five servers", rounds[0].Select(turn => turn.PerSecond), Waits(rounds[0]))
-            .Add("raw commands on one server", rounds[1].Select(turn => turn.PerSecond), Waits(rounds[1]));
+            .Add("five servers", rounds[0].Select(turn => turn.PerSecond), GetWaitPercentiles(rounds[0]))
+            .Add("raw commands on one server", rounds[1].Select(turn => turn.PerSecond), GetWaitPercentiles(rounds[1]));
     }
 
-    private static (string Name, double Value)[] Waits(IReadOnlyList<ContentionResult> turns) =>
+    private static (string Name, double Value)[] GetWaitPercentiles(IReadOnlyList<ContentionResult> turns) =>
         [("p50 µs", turns.Median(turn => turn.Waits.Microseconds(0.5))), ("p99 µs", turns.Median(turn => turn.Waits.Microseconds(0.99)))];
 
     // Measures the latency of one acquire and release pair at the specified concurrency.
     private async Task<Measurement> CompareAsync(
         BenchmarkRun run, int workers, (string Title, ILockProvider Locks) first, (string Title, ILockProvider Locks) second)
     {
-        var rounds = await run.AlternateAsync(() => TurnAsync(run, workers, first.Locks), () => TurnAsync(run, workers, second.Locks));
+        var rounds = await run.AlternateAsync(() => RunTurnAsync(run, workers, first.Locks), () => RunTurnAsync(run, workers, second.Locks));
         return new Measurement(Name, workers == 1 ? "1 worker" : $"{workers} workers", "µs for each pair")
-            .Add(first.Title, rounds[0].Select(turn => Micros(turn, workers)), ("bytes", rounds[0].Median(turn => turn.BytesEach)))
-            .Add(second.Title, rounds[1].Select(turn => Micros(turn, workers)), ("bytes", rounds[1].Median(turn => turn.BytesEach)));
+            .Add(first.Title, rounds[0].Select(turn => GetMicrosecondsPerPair(turn, workers)), ("bytes", rounds[0].Median(turn => turn.BytesEach)))
+            .Add(second.Title, rounds[1].Select(turn => GetMicrosecondsPerPair(turn, workers)), ("bytes", rounds[1].Median(turn => turn.BytesEach)));
     }
 
-    private static Task<LoadResult> TurnAsync(BenchmarkRun run, int workers, ILockProvider locks) => Load.RunAsync(
+    private static Task<LoadResult> RunTurnAsync(BenchmarkRun run, int workers, ILockProvider locks) => Load.RunAsync(
         workers,
         run.Turn(seconds: 0.4, quickSeconds: 0.1),
         (worker, clock) => UncontendedPairs.RunWorkerAsync(name => locks.Mutex(name), $"quorum:{worker}", clock),
         run.Stop);
 
-    private static double Micros(LoadResult turn, int workers) => workers * 1e6 / turn.PerSecond;
+    private static double GetMicrosecondsPerPair(LoadResult turn, int workers) => workers * 1e6 / turn.PerSecond;
 }

@@ -55,7 +55,8 @@ internal sealed class RefuseScenario : IScenario
         var turn = run.Turn(seconds: 0.4, quickSeconds: 0.1);
         var rounds = await run.AlternateAsync([.. participants.Select(CreateTurn)]);
 
-        var measurement = new Measurement(Name, $"{(workers == 1 ? "1 worker" : $"{workers} workers")}, held {holder}", "refusals/s");
+        var concurrency = workers == 1 ? "1 worker" : $"{workers} workers";
+        var measurement = new Measurement(Name, $"{concurrency}, held {holder}", "failed attempts/s");
         foreach (var (participant, results) in participants.Zip(rounds))
             measurement.Add(participant.Name, [.. results.Select(result => result.Load)], ("commands", results.Median(result => result.Commands)));
         return measurement;
@@ -67,7 +68,8 @@ internal sealed class RefuseScenario : IScenario
             {
                 var before = await ServerCommands.ReadAsync(redis);
                 var load = await Load.RunAsync(workers, turn, (_, clock) => work(clock), run.Stop);
-                return (load, (double)(await ServerCommands.ReadAsync(redis)).Since(before).All / load.Operations);
+                var after = await ServerCommands.ReadAsync(redis);
+                return (load, (double)after.Since(before).All / load.Operations);
             };
         }
     }

@@ -6,8 +6,8 @@ using RedisLocking.Benchmarks.Requests;
 namespace RedisLocking.Benchmarks.Scenarios;
 
 /// <summary>
-/// What a lock or an idempotency key adds to a request. Each request is a POST with a new key. A round is many short turns, because
-/// the time in which a machine wakes a thread changes by the second.
+/// Measures the overhead that a lock or an idempotency key adds to a request. Each request is a POST with a new key. A round consists of many
+/// short turns, because the time that the machine needs to wake a thread varies from second to second.
 /// </summary>
 internal sealed class RequestScenario : IScenario
 {
@@ -22,10 +22,13 @@ internal sealed class RequestScenario : IScenario
 
     public TimeSpan EstimatedDuration => TimeSpan.FromSeconds(200);
 
-    public IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run) =>
-        run.Network is { Endpoint: var far } ? RunAsync(run, run.Endpoint, "").Concat(RunAsync(run, far, "network, ")) : RunAsync(run, run.Endpoint, "");
+    public IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
+    {
+        var local = RunAsync(run, run.Endpoint, titlePrefix: "");
+        return run.Network is null ? local : local.Concat(RunAsync(run, run.Network.Endpoint, titlePrefix: "network, "));
+    }
 
-    private async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run, string server, string way)
+    private async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run, string server, string titlePrefix)
     {
         await using var redis = await RedisClient.OpenAsync(server);
         await using var locks = redis.CreateProvider(run.KeyPrefix);
@@ -33,17 +36,17 @@ internal sealed class RequestScenario : IScenario
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
 
         foreach (var workers in run.Options.Workers ?? DefaultWorkers)
-            yield return await MeasureAsync(run, http, way, workers, RequestApp.Minimal);
+            yield return await MeasureAsync(run, http, titlePrefix, workers, RequestApp.Minimal);
 
-        // IdempotentAPI blocks a thread for each release. A starved pool would be measured in its place.
-        ThreadPool.GetMinThreads(out var usual, out var ofPorts);
+        // IdempotentAPI blocks a thread for each release. Add threads, so that the results don't reflect thread pool starvation.
+        ThreadPool.GetMinThreads(out var minWorkerThreads, out var minIoThreads);
         foreach (var workers in run.Options.Workers ?? DefaultWorkers)
         {
-            ThreadPool.SetMinThreads(usual + workers, ofPorts);
-            yield return await MeasureAsync(run, http, "controller, " + way, workers, RequestApp.Actions);
+            ThreadPool.SetMinThreads(minWorkerThreads + workers, minIoThreads);
+            yield return await MeasureAsync(run, http, "controller, " + titlePrefix, workers, RequestApp.Actions);
         }
 
-        ThreadPool.SetMinThreads(usual, ofPorts);
+        ThreadPool.SetMinThreads(minWorkerThreads, minIoThreads);
 
         // The distance to Redis doesn't affect allocations.
         if (server != run.Endpoint)
@@ -56,10 +59,10 @@ internal sealed class RequestScenario : IScenario
     private async Task<Measurement> MeasureAsync(BenchmarkRun run, HttpClient http, string title, int workers, (string Path, string Title)[] endpoints)
     {
         var turn = run.Turn(seconds: 0.2, quickSeconds: 0.05);
-        var rounds = await run.AlternateAsync(TurnsInRound, [.. endpoints.Select(endpoint => TurnOn(endpoint.Path))]);
+        var rounds = await run.AlternateAsync(TurnsInRound, [.. endpoints.Select(endpoint => CreateTurn(endpoint.Path))]);
         return Compare(title + (workers == 1 ? "1 client" : $"{workers} clients"), [.. endpoints.Select(endpoint => endpoint.Title)], rounds);
 
-        Func<Task<TurnResult>> TurnOn(string path) => () => TurnAsync(workers, turn, worker => PostAsync(http, $"{path}/{worker}"), run.Stop);
+        Func<Task<TurnResult>> CreateTurn(string path) => () => RunTurnAsync(workers, turn, worker => PostAsync(http, $"{path}/{worker}"), run.Stop);
     }
 
     private static async Task PostAsync(HttpClient http, string address)
@@ -72,23 +75,24 @@ internal sealed class RequestScenario : IScenario
     private Measurement Compare(string title, string[] endpoints, IReadOnlyList<TurnResult>[] rounds)
     {
         var measurement = new Measurement(Name, title, "µs");
-        var free = rounds[Array.IndexOf(endpoints, RequestApp.Without)];
+        var baseline = rounds[Array.IndexOf(endpoints, RequestApp.Without)];
         foreach (var (endpoint, turns) in endpoints.Zip(rounds))
         {
             measurement.Add(
                 endpoint,
                 turns.Select(turn => turn.LatencyUs),
-                ("added µs", Added(turns, turn => turn.LatencyUs)),
-                ("added CPU µs", Added(turns, turn => turn.CpuUs)),
-                ("added bytes", Added(turns, turn => turn.Bytes)));
+                ("added µs", GetOverhead(turns, turn => turn.LatencyUs)),
+                ("added CPU µs", GetOverhead(turns, turn => turn.CpuUs)),
+                ("added bytes", GetOverhead(turns, turn => turn.Bytes)));
         }
 
         return measurement;
 
-        double Added(IReadOnlyList<TurnResult> turns, Func<TurnResult, double> of) => turns.Zip(free, (with, without) => of(with) - of(without)).Median();
+        double GetOverhead(IReadOnlyList<TurnResult> turns, Func<TurnResult, double> selector) =>
+            turns.Zip(baseline, (with, without) => selector(with) - selector(without)).Median();
     }
 
-    private static async Task<TurnResult> TurnAsync(int workers, TimeSpan length, Func<int, Task> send, CancellationToken stop)
+    private static async Task<TurnResult> RunTurnAsync(int workers, TimeSpan length, Func<int, Task> send, CancellationToken stop)
     {
         var latencies = new LatencyHistogram();
         var cpuBefore = Environment.CpuUsage.TotalTime;
@@ -98,17 +102,17 @@ internal sealed class RequestScenario : IScenario
 
         async Task<long> WorkAsync(int worker, TurnClock clock)
         {
-            var mine = new LatencyHistogram();
+            var workerLatencies = new LatencyHistogram();
             while (clock.IsRunning)
             {
                 var sent = Stopwatch.GetTimestamp();
                 await send(worker);
-                mine.Add(Stopwatch.GetTimestamp() - sent);
+                workerLatencies.Add(Stopwatch.GetTimestamp() - sent);
             }
 
             lock (latencies)
-                latencies.Add(mine);
-            return mine.Count;
+                latencies.Add(workerLatencies);
+            return workerLatencies.Count;
         }
     }
 

@@ -19,19 +19,20 @@ internal sealed class ScenarioRunner(BenchmarkRun run, IReport report, ResultPag
 
         var times = new List<string>();
         var startedAt = Stopwatch.GetTimestamp();
-        var isComplete = true;
+        var allSucceeded = true;
         foreach (var scenario in scenarios)
         {
             var scenarioStartedAt = Stopwatch.GetTimestamp();
-            isComplete &= await TryRunAsync(scenario, description);
-            times.Add($"{scenario.Name} {Seconds(scenarioStartedAt)}");
+            var succeeded = await TryRunAsync(scenario, description);
+            allSucceeded &= succeeded;
+            times.Add($"{scenario.Name} {FormatElapsedTime(scenarioStartedAt)}");
         }
 
-        await progress.WriteLineAsync($"Measured in {Seconds(startedAt)}: {string.Join(", ", times)}.");
-        return isComplete;
+        await progress.WriteLineAsync($"Measured in {FormatElapsedTime(startedAt)}: {string.Join(", ", times)}.");
+        return allSucceeded;
     }
 
-    private static string Seconds(long since) => $"{Stopwatch.GetElapsedTime(since).TotalSeconds:N0} s";
+    private static string FormatElapsedTime(long since) => $"{Stopwatch.GetElapsedTime(since).TotalSeconds:N0} s";
 
     private async Task<bool> TryRunAsync(IScenario scenario, string description)
     {

@@ -9,7 +9,7 @@ namespace RedisLocking.Benchmarks.Scenarios;
 /// </summary>
 internal sealed class ServiceScenario : IScenario
 {
-    private const int Waiting = 1_000;
+    private const int WaitingClients = 1_000;
     private static readonly int[] DefaultWorkers = [1, 64];
 
     public string Name => "service";
@@ -37,7 +37,7 @@ internal sealed class ServiceScenario : IScenario
         }
 
         yield return await CompareAsync(
-            run, $"{Waiting} clients, one lock", Waiting,
+            run, $"{WaitingClients} clients, one lock", WaitingClients,
             ("lock service", worker => service.PairAsync(worker, "service:one", waits: true)),
             ("etcd", etcd is null ? null : worker => etcd.PairAsync(worker, "etcd:one")),
             ("library", _ => PairAsync(locks, "library:one", TimeSpan.FromMinutes(1))));
@@ -46,14 +46,14 @@ internal sealed class ServiceScenario : IScenario
     private async Task<Measurement> CompareAsync(BenchmarkRun run, string title, int workers, params (string Name, Func<int, Task>? Pair)[] candidates)
     {
         var compared = Array.FindAll(candidates, candidate => candidate.Pair is not null);
-        var rounds = await run.AlternateAsync([.. compared.Select(candidate => (Func<Task<LoadResult>>)(() => TurnAsync(run, workers, candidate.Pair!)))]);
+        var rounds = await run.AlternateAsync([.. compared.Select(candidate => (Func<Task<LoadResult>>)(() => RunTurnAsync(run, workers, candidate.Pair!)))]);
         var measurement = new Measurement(Name, title, "pairs/s");
         foreach (var (candidate, turns) in compared.Zip(rounds))
             measurement = measurement.Add(candidate.Name, turns.Select(turn => turn.PerSecond));
         return measurement;
     }
 
-    private static Task<LoadResult> TurnAsync(BenchmarkRun run, int workers, Func<int, Task> pair) => Load.RunAsync(
+    private static Task<LoadResult> RunTurnAsync(BenchmarkRun run, int workers, Func<int, Task> pair) => Load.RunAsync(
         workers,
         run.Turn(seconds: 0.8, quickSeconds: 0.2),
         async (worker, clock) =>
@@ -69,6 +69,9 @@ internal sealed class ServiceScenario : IScenario
         },
         run.Stop);
 
-    private static async Task PairAsync(RedisLockProvider locks, string name, TimeSpan wait) =>
-        await locks.Attach((await locks.Mutex(name).TryAcquireDetachedAsync(wait))!).ReleaseAsync();
+    private static async Task PairAsync(RedisLockProvider locks, string name, TimeSpan wait)
+    {
+        var handle = await locks.Mutex(name).TryAcquireDetachedAsync(wait);
+        await locks.Attach(handle!).ReleaseAsync();
+    }
 }

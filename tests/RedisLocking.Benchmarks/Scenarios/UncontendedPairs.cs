@@ -11,6 +11,7 @@ internal sealed class UncontendedPairs(BenchmarkRun run, RedisLockProvider locks
 {
     private const int NamesEach = 256;
 
+    /// <summary>Measures one case, with this library and the raw commands in alternating turns.</summary>
     /// <param name="title">The name of the case.</param>
     /// <param name="workers">The number of concurrent workers.</param>
     /// <param name="createLock">Creates a lock from the provider, the worker's index and a name.</param>
@@ -19,8 +20,9 @@ internal sealed class UncontendedPairs(BenchmarkRun run, RedisLockProvider locks
     {
         var turn = run.Turn(seconds: 0.4, quickSeconds: 0.1);
         var rounds = await run.AlternateAsync(
-            () => Load.RunAsync(workers, turn, (worker, clock) => RunWorkerAsync(name => createLock(locks, worker, name), $"{scenario}:{worker}", clock), run.Stop),
-            () => Load.RunAsync(workers, turn, (worker, clock) => RawAsync(worker, rawPairs, clock), run.Stop));
+            () => Load.RunAsync(
+                workers, turn, (worker, clock) => RunWorkerAsync(name => createLock(locks, worker, name), $"{scenario}:{worker}", clock), run.Stop),
+            () => Load.RunAsync(workers, turn, (worker, clock) => RunRawWorkerAsync(worker, rawPairs, clock), run.Stop));
         return new Measurement(scenario, title, "pairs/s")
             .Add(RedisLockingParticipant.Title, rounds[0])
             .Add(rawPairs == 1 ? RawParticipant.Title : $"{RawParticipant.Title}, {rawPairs} pairs", rounds[1]);
@@ -34,7 +36,8 @@ internal sealed class UncontendedPairs(BenchmarkRun run, RedisLockProvider locks
         while (clock.IsRunning)
         {
             var lease = await createLock(names[(int)(pairs % NamesEach)]).TryAcquireAsync(TimeSpan.Zero);
-            if (lease is null || !await lease.ReleaseAsync())
+            var wasReleased = lease is not null && await lease.ReleaseAsync();
+            if (!wasReleased)
                 throw new InvalidOperationException("A benchmark lock was unexpectedly held or lost.");
             pairs++;
         }
@@ -42,7 +45,7 @@ internal sealed class UncontendedPairs(BenchmarkRun run, RedisLockProvider locks
         return pairs;
     }
 
-    private async Task<long> RawAsync(int worker, int rawPairs, TurnClock clock)
+    private async Task<long> RunRawWorkerAsync(int worker, int rawPairs, TurnClock clock)
     {
         var keys = Enumerable.Range(0, NamesEach).Select(index => (RedisKey)$"{run.KeyPrefix}:raw:{{{scenario}:{worker}:{index}}}").ToArray();
         var pairs = 0L;

@@ -26,11 +26,11 @@ internal static class WatchDelays
         var first = await store.PutAsync(Key, 0, run.Stop);
         await watchers[0].SendAsync<DoneReply>(new WatchStoreRequest(prefix, Key, first.ModifyRevision));
         List<(string Name, Func<Task<TimeSpan>> Sample)> compared =
-            [("watch of the store", () => ChangeAsync(watchers[0], async () => await store.PutAsync(Key, 1), run.Stop))];
+            [("watch of the store", () => MeasureDelayAsync(watchers[0], async () => await store.PutAsync(Key, 1), run.Stop))];
         if (etcd is not null)
         {
             await watchers[1].SendAsync<DoneReply>(new WatchEtcdRequest(etcdAddress!, Key));
-            compared.Add(("watch of etcd", () => ChangeAsync(watchers[1], () => etcd.PutAsync(Key, "1", run.Stop), run.Stop)));
+            compared.Add(("watch of etcd", () => MeasureDelayAsync(watchers[1], () => etcd.PutAsync(Key, "1", run.Stop), run.Stop)));
         }
 
         compared.Add(("idle PING", async () => Stopwatch.GetElapsedTime(0, (await watchers[0].SendAsync<PingReply>(new PingRequest(Idle))).Ticks)));
@@ -52,14 +52,15 @@ internal static class WatchDelays
         return delays;
     }
 
-    private static async Task<TimeSpan> ChangeAsync(WorkerProcess watcher, Func<Task> put, CancellationToken stop)
+    private static async Task<TimeSpan> MeasureDelayAsync(WorkerProcess watcher, Func<Task> put, CancellationToken stop)
     {
         // Send the request before the pause, so that the watcher is idle again when the change arrives.
         var arrival = watcher.SendAsync<ChangeReply>(new NextChangeRequest());
         await Task.Delay(Idle, stop);
         var startedAt = Stopwatch.GetTimestamp();
         await put();
-        var delay = Stopwatch.GetElapsedTime(startedAt, (await arrival).At);
+        var change = await arrival;
+        var delay = Stopwatch.GetElapsedTime(startedAt, change.At);
         return delay > TimeSpan.Zero ? delay : throw new InvalidOperationException("A watch reported a change before the put.");
     }
 }

@@ -15,8 +15,8 @@ internal sealed class WatchesScenario : IScenario
     private static readonly string Value = new('x', 1000);
 
     // At this interval, most changes are read individually, which is the worst case for traffic.
-    private static readonly TimeSpan BetweenPuts = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PutInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(60);
 
     public string Name => "watches";
@@ -27,7 +27,8 @@ internal sealed class WatchesScenario : IScenario
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
-        var (watches, puts) = run.Options.Quick ? (Watches / 10, Puts / 10) : (Watches, Puts);
+        var watches = run.Options.Quick ? Watches / 10 : Watches;
+        var puts = run.Options.Quick ? Puts / 10 : Puts;
         KeyRange[] keys = [.. Enumerable.Range(0, watches).Select(index => KeyRange.Key($"{Watched}{index}"))];
         (string Title, KeyRange[] Ranges, string Written)[] compared =
         [
@@ -67,12 +68,12 @@ internal sealed class WatchesScenario : IScenario
         }));
         try
         {
-            await Task.Delay(Settling, run.Stop);
+            await Task.Delay(SettleTime, run.Stop);
             var started = proxy.BytesToClient;
             foreach (var key in written)
             {
                 await writer.PutAsync(key, Value, run.Stop);
-                await Task.Delay(BetweenPuts, run.Stop);
+                await Task.Delay(PutInterval, run.Stop);
             }
 
             foreach (var key in written.Where(key => ranges.Any(range => range.Contains(key))))
@@ -81,7 +82,7 @@ internal sealed class WatchesScenario : IScenario
                     throw new TimeoutException("The watches did not get all changes.");
             }
 
-            await Task.Delay(Settling, run.Stop);
+            await Task.Delay(SettleTime, run.Stop);
             return (started - connected, proxy.BytesToClient - started);
         }
         finally

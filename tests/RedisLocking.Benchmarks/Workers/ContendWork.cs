@@ -51,7 +51,8 @@ internal sealed class ContendWork(ParticipantSet participants, ContendRequest re
             {
                 var acquiredAt = Stopwatch.GetTimestamp();
                 record.AddWait(request.Kinds[kind], Math.Min(acquiredAt, _end) - requestedAt);
-                record.Grants += acquiredAt < _end ? 1 : 0;
+                if (acquiredAt < _end)
+                    record.Grants++;
                 if (work is null)
                     continue;
 

@@ -60,7 +60,8 @@ internal sealed class DeadlockWork(RedisClient redis, string keyPrefix, Deadlock
         catch (LockConflictException)
         {
             // Classify by elapsed time instead of exception type, so that the records don't depend on the deadlock detection.
-            Record(Stopwatch.GetElapsedTime(requestedAt) < request.Wait - TimerError ? WaitOutcome.Interrupted : WaitOutcome.TimedOut);
+            var failedEarly = Stopwatch.GetElapsedTime(requestedAt) < request.Wait - TimerError;
+            Record(failedEarly ? WaitOutcome.Interrupted : WaitOutcome.TimedOut);
         }
         finally
         {

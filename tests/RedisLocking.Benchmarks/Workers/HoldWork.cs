@@ -20,7 +20,7 @@ internal sealed class HoldWork(RedisClient redis, ILockProvider locks, RawLock r
             Holding.Session => async name => await session!.Mutex(name).AcquireAsync(TimeSpan.Zero, cancellationToken),
             _ => async name => await locks.Mutex(name).AcquireAsync(TimeSpan.Zero, cancellationToken),
         };
-        await AcquireAndReleaseOneAsync(acquire, cancellationToken);
+        await WarmUpAsync(acquire, cancellationToken);
 
         var leases = new IAsyncDisposable[request.Count];
         var bytesBefore = GC.GetTotalMemory(forceFullCollection: true);
@@ -50,11 +50,12 @@ internal sealed class HoldWork(RedisClient redis, ILockProvider locks, RawLock r
     }
 
     // Warm up first, so that one-time allocations and the loading of the renewal script aren't attributed to the leases.
-    private async Task AcquireAndReleaseOneAsync(Func<string, ValueTask<IAsyncDisposable>> acquire, CancellationToken cancellationToken)
+    private async Task WarmUpAsync(Func<string, ValueTask<IAsyncDisposable>> acquire, CancellationToken cancellationToken)
     {
         await ReleaseAsync(await acquire("first"));
-        await using var renewed = await locks.Mutex("renewed", new LeaseOptions { Ttl = TimeSpan.FromMilliseconds(300) }).AcquireAsync(TimeSpan.Zero, cancellationToken);
-        await Task.Delay(TimeSpan.FromMilliseconds(300), cancellationToken);
+        var shortTtl = TimeSpan.FromMilliseconds(300);
+        await using var renewed = await locks.Mutex("renewed", new LeaseOptions { Ttl = shortTtl }).AcquireAsync(TimeSpan.Zero, cancellationToken);
+        await Task.Delay(shortTtl, cancellationToken);
     }
 
     private static async ValueTask<bool> ReleaseAsync(IAsyncDisposable held)

@@ -8,7 +8,7 @@ internal sealed class IdleWork(ILockProvider locks)
 {
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(30);
 
-    private readonly Func<TurnClock, Task<long>> _takeFreeLocks =
+    private readonly Func<TurnClock, Task<long>> _acquireFreeLocks =
         new RedisLockingParticipant(locks).Prepare([.. Enumerable.Range(0, 1024).Select(index => $"free:{index}")], areFree: true);
 
     private string[] _names = [];
@@ -39,8 +39,11 @@ internal sealed class IdleWork(ILockProvider locks)
 
     public WorkerReply MeasureHeapGrowth() => new NumberReply(GC.GetTotalMemory(forceFullCollection: true) - _heapBefore);
 
-    public async Task<WorkerReply> MeasureFreeLocksAsync(TimeSpan length, CancellationToken cancellationToken) =>
-        new NumberReply((await Load.RunAsync(workers: 1, length, (_, clock) => _takeFreeLocks(clock), cancellationToken)).PerSecond);
+    public async Task<WorkerReply> MeasureFreeLocksAsync(TimeSpan length, CancellationToken cancellationToken)
+    {
+        var result = await Load.RunAsync(workers: 1, length, (_, clock) => _acquireFreeLocks(clock), cancellationToken);
+        return new NumberReply(result.PerSecond);
+    }
 
     public async Task<WorkerReply> ServeAsync(CancellationToken cancellationToken)
     {

@@ -56,6 +56,7 @@ internal sealed record ConnectRequest(string Endpoint, string KeyPrefix, IReadOn
 /// <param name="Participant">The name of the lock implementation.</param>
 internal sealed record AcquireRequest(string Name, string Participant) : WorkerRequest;
 
+/// <summary>Reports that the worker acquired the lock.</summary>
 /// <param name="AskedAt">The timestamp of the acquire call.</param>
 /// <param name="At">The timestamp at which the call returned.</param>
 internal sealed record AcquiredReply(long AskedAt, long At) : WorkerReply;
@@ -63,6 +64,7 @@ internal sealed record AcquiredReply(long AskedAt, long At) : WorkerReply;
 /// <summary>Releases the held lock after a delay.</summary>
 internal sealed record ReleaseRequest(TimeSpan After) : WorkerRequest;
 
+/// <summary>Reports that the worker released the lock.</summary>
 /// <param name="CalledAt">The timestamp of the release call.</param>
 internal sealed record ReleasedReply(long CalledAt) : WorkerReply;
 
@@ -85,6 +87,7 @@ internal sealed record CompilationTimeRequest : WorkerRequest;
 internal sealed record ContendRequest(string Name, string Participant, IReadOnlyList<LockKind> Kinds, int Waiters, TimeSpan Work, long StartAt, TimeSpan Length)
     : WorkerRequest;
 
+/// <summary>Reports the results of a <see cref="ContendRequest"/>.</summary>
 /// <param name="Grants">The number of acquisitions during the turn.</param>
 /// <param name="Waits">The histogram of wait times. Unfinished waits are measured to the end of the turn.</param>
 /// <param name="LongestWait">The longest wait.</param>
@@ -115,6 +118,7 @@ internal enum Holding
     TimerPerLease,
 }
 
+/// <summary>Reports the results of a <see cref="HoldRequest"/>.</summary>
 /// <param name="CpuShares">The CPU usage in each window, as a fraction of one core.</param>
 /// <param name="BytesPerLease">The heap growth per lease.</param>
 /// <param name="Timers">The peak number of timers while the leases were held.</param>
@@ -129,6 +133,7 @@ internal sealed record HoldReply(
 /// <summary>Starts waiters, and replies while they're still waiting.</summary>
 internal sealed record BeginWaitingRequest(Awaited Awaited, int Waiters) : WorkerRequest;
 
+/// <summary>Specifies what the idle waiters wait for.</summary>
 internal enum Awaited
 {
     DistinctLocks,
@@ -156,6 +161,7 @@ internal sealed record WatchEtcdRequest(Uri Address, string Key) : WorkerRequest
 /// <summary>Waits for the watch's next change.</summary>
 internal sealed record NextChangeRequest : WorkerRequest;
 
+/// <summary>Reports a change that the watch received.</summary>
 /// <param name="At">The timestamp at which the watch returned the change.</param>
 internal sealed record ChangeReply(long At) : WorkerReply;
 
@@ -168,10 +174,12 @@ internal sealed record ChangeReply(long At) : WorkerReply;
 /// <param name="Length">The time after which tasks start no new waits.</param>
 internal sealed record DeadlockRequest(DeadlockOptions Options, int Locks, int Tasks, TimeSpan Wait, long StartAt, TimeSpan Length) : WorkerRequest;
 
+/// <summary>Reports the results of a <see cref="DeadlockRequest"/>.</summary>
 /// <param name="InTime">The number of pairs completed during the turn.</param>
 /// <param name="Waits">All waits for a second lock, and the failed waits for a first one.</param>
 internal sealed record DeadlockReply(long InTime, IReadOnlyList<RecordedWait> Waits) : WorkerReply;
 
+/// <summary>Represents one wait for a lock in the deadlock scenario.</summary>
 /// <param name="Held">The lock that the task held during the wait, if any.</param>
 /// <param name="Wanted">The lock that it waited for.</param>
 /// <param name="From">The timestamp of the acquire call.</param>

@@ -31,7 +31,7 @@ internal sealed class Worker : IAsyncDisposable
         PingRequest ping => PingAsync(ping.After, cancellationToken),
         CompilationTimeRequest => Task.FromResult<WorkerReply>(new NumberReply(JitInfo.GetCompilationTime().TotalSeconds)),
         ContendRequest contend => new ContendWork(_participants!, contend).RunAsync(cancellationToken),
-        BeginWaitingRequest begin => (_idle = new IdleWork(_locks!)).BeginAsync(begin, cancellationToken),
+        BeginWaitingRequest start => StartWaitersAsync(start, cancellationToken),
         WeighWaitersRequest => Task.FromResult(_idle!.MeasureHeapGrowth()),
         FreeLocksRequest free => _idle!.MeasureFreeLocksAsync(free.Length, cancellationToken),
         ServeWaitersRequest => _idle!.ServeAsync(cancellationToken),
@@ -71,6 +71,12 @@ internal sealed class Worker : IAsyncDisposable
         _locks = request.Quorum is { } servers ? FiveServers.Open(servers) : _redis.CreateProvider(request.KeyPrefix, _time);
         _participants = await ParticipantSet.OpenAsync(_redis, _locks, request.KeyPrefix);
         return new DoneReply();
+    }
+
+    private Task<WorkerReply> StartWaitersAsync(BeginWaitingRequest request, CancellationToken cancellationToken)
+    {
+        _idle = new IdleWork(_locks!);
+        return _idle.BeginAsync(request, cancellationToken);
     }
 
     private async Task<WorkerReply> AcquireAsync(AcquireRequest request, CancellationToken cancellationToken)

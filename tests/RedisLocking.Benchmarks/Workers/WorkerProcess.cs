@@ -52,7 +52,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
             _process.StandardInput.Close();
             await _process.WaitForExitAsync(CancellationToken.None).WaitAsync(ReplyTimeout, CancellationToken.None);
         }
-        catch (Exception gone) when (gone is TimeoutException or IOException)
+        catch (Exception failure) when (failure is TimeoutException or IOException)
         {
             _process.Kill();
             await _process.WaitForExitAsync(CancellationToken.None);
