@@ -20,7 +20,10 @@ public sealed class ActionTests
     [InlineData("""[HttpPost] [Locked("order:{route:tenant}")] public string Cancel(string tenant) => "";""")]
     [InlineData("""[HttpPost] [Locked("order:{line}")] public string Cancel(Order order) => "";""")]
     [InlineData("""[HttpPost] [Locked("order:{line}")] public string Cancel() => Request.Query["line"]!;""")]
-    [InlineData("""[HttpPost] [Locked("order:{body:customer}/{query:x}/{header:y}/{claim:sub}/{form:z}")] public string Cancel([FromBody] Order order) => "";""")]
+    [InlineData("""
+        [HttpPost] [Locked("order:{body:customer}/{query:x}/{header:y}/{claim:sub}/{form:z}")]
+        public string Cancel([FromBody] Order order) => "";
+        """)]
     [InlineData("""[HttpPost] [{|RL0009:Locked("order:{line}")|}] public static string Cancel() => "";""")]
     [InlineData("""[NonAction] [{|RL0009:Locked("order:{line}")|}] public string Cancel() => "";""")]
     public Task Action_placeholder_that_a_request_might_fill_is_not_reported(string action) => Verify.DiagnosticsAsync(Controller(action));
@@ -41,7 +44,7 @@ public sealed class ActionTests
         }
 
         [TenantRoute]
-        public sealed class OfTheirOwn : ControllerBase
+        public sealed class WithCustomRoute : ControllerBase
         {
             [HttpPost("cancel")] [Locked("order:{route:tenant}/{tenant}")] public string Cancel() => "";
         }

@@ -6,19 +6,45 @@ namespace RedisLocking.Analyzers.Tests.Endpoints;
 public sealed class MappedEndpointTests
 {
     [Theory]
-    [InlineData("""app.MapPost("/orders/{id}", (string id) => id).RequireLock({|RL0002:"order:{route:idd}"|});""", "has no value: the route '/orders/{id}' has the parameter id")]
-    [InlineData("""app.MapPost("/orders", (string id) => id).RequireLock({|RL0002:"order:{route:id}"|});""", "has no value: the route '/orders' has no parameter")]
-    [InlineData("""app.MapPost("/orders/{id}", [Locked({|RL0002:"order:{orderId}"|})] (string id) => id);""", "has no value: the route '/orders/{id}' has the parameter id, and the handler takes no 'orderId' from the query; a value of the query that only the lock needs is written {query:orderId}")]
+    [InlineData(
+        """app.MapPost("/orders/{id}", (string id) => id).RequireLock({|RL0002:"order:{route:idd}"|});""",
+        "has no value: the route '/orders/{id}' has the parameter id")]
+    [InlineData(
+        """app.MapPost("/orders", (string id) => id).RequireLock({|RL0002:"order:{route:id}"|});""",
+        "has no value: the route '/orders' has no parameter")]
+    [InlineData(
+        """app.MapPost("/orders/{id}", [Locked({|RL0002:"order:{orderId}"|})] (string id) => id);""",
+        "has no value: the route '/orders/{id}' has the parameter id, and the handler takes no 'orderId' from the query; "
+        + "a value of the query that only the lock needs is written {query:orderId}")]
     [InlineData("""app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{id}"|});""", "a value of the body is written {body:id}")]
-    [InlineData("""app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{body:amount}"|});""", "is not a value that the handler reads from the body: Order has the properties id, number, customer")]
-    [InlineData("""app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{body:customer.mail}"|});""", "is not a value that the handler reads from the body")]
-    [InlineData("""app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{body:customer..name}"|});""", "has a path with an empty step; it is written {body:user.email}")]
-    [InlineData("""app.MapPost("/orders/{id}", (string id) => id).RequireLock({|RL0002:"order:{rout:id}"|});""", "has the unknown source 'rout'; the sources are route, query, header, cookie, claim, value, form and body")]
-    [InlineData("""app.MapGroup("/a/{account}").MapPost("/b", () => 1).RequireLock({|RL0002:"a:{route:acount}"|});""", "has no value: the route '/a/{account}/b' has the parameter account")]
-    [InlineData("""var a = app.MapGroup("/a/{account}").RequireAuthorization(); a.MapPost("/b", () => 1).RequireLock({|RL0002:"a:{route:acount}"|});""", "has no value: the route '/a/{account}/b' has the parameter account")]
-    [InlineData("""app.MapPut("/orders/{id}", Handle).WithName("x").RequireLock({|RL0002:"order:{header:a}/{route:key}"|}); static string Handle(string id) => id;""", "has no value: the route '/orders/{id}' has the parameter id")]
+    [InlineData(
+        """app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{body:amount}"|});""",
+        "is not a value that the handler reads from the body: Order has the properties id, number, customer")]
+    [InlineData(
+        """app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{body:customer.mail}"|});""",
+        "is not a value that the handler reads from the body")]
+    [InlineData(
+        """app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{body:customer..name}"|});""",
+        "has a path with an empty step; it is written {body:user.email}")]
+    [InlineData(
+        """app.MapPost("/orders/{id}", (string id) => id).RequireLock({|RL0002:"order:{rout:id}"|});""",
+        "has the unknown source 'rout'; the sources are route, query, header, cookie, claim, value, form and body")]
+    [InlineData(
+        """app.MapGroup("/a/{account}").MapPost("/b", () => 1).RequireLock({|RL0002:"a:{route:acount}"|});""",
+        "has no value: the route '/a/{account}/b' has the parameter account")]
+    [InlineData(
+        """var a = app.MapGroup("/a/{account}").RequireAuthorization(); a.MapPost("/b", () => 1).RequireLock({|RL0002:"a:{route:acount}"|});""",
+        "has no value: the route '/a/{account}/b' has the parameter account")]
+    [InlineData(
+        """app.MapPut("/orders/{id}", Handle).WithName("x").RequireLock({|RL0002:"order:{header:a}/{route:key}"|}); static string Handle(string id) => id;""",
+        "has no value: the route '/orders/{id}' has the parameter id")]
     [InlineData("""builder.MapDelete("/orders/{id}", (string id) => id).RequireLock({|RL0002:"order:{rout:id}"|});""", "has the unknown source 'rout'")]
-    [InlineData("""app.MapPost("/orders/{id:regex(^\\d{{3}}$)}/{**rest}", (string id) => id).RequireLock(new LockedAttribute({|RL0002:"order:{route:x}"|}) { Policy = "p" });""", "has the parameters id, rest")]
+    [InlineData(
+        """
+        app.MapPost("/orders/{id:regex(^\\d{{3}}$)}/{**rest}", (string id) => id)
+            .RequireLock(new LockedAttribute({|RL0002:"order:{route:x}"|}) { Policy = "p" });
+        """,
+        "has the parameters id, rest")]
     public async Task Endpoint_placeholder_without_a_source_is_reported(string statements, string expectedMessage) =>
         (await Verify.DiagnosticsAsync(Application(statements))).ShouldHaveSingleItem().ShouldContain(expectedMessage);
 
@@ -106,7 +132,11 @@ public sealed class MappedEndpointTests
 
         public sealed record Order(string Id, int? Number, Customer Customer);
         public sealed record Customer(string Name, [property: System.Text.Json.Serialization.JsonPropertyName("snake-name")] string Other);
-        public sealed class Open { public int A { get; set; } [System.Text.Json.Serialization.JsonExtensionData] public Dictionary<string, object> More { get; set; } = []; }
+        public sealed class Open
+        {
+            public int A { get; set; }
+            [System.Text.Json.Serialization.JsonExtensionData] public Dictionary<string, object> More { get; set; } = [];
+        }
         public sealed class Service { public int B { get; set; } }
         public sealed class Bound { public static ValueTask<Bound?> BindAsync(HttpContext context) => default; }
         """;

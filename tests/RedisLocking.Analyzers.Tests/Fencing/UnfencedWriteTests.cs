@@ -17,9 +17,13 @@ public sealed class UnfencedWriteTests
     [Theory]
     [InlineData("await using var lease = await one.AcquireAsync(wait, ct); lease.ThrowIfLost(); await command.ExecuteNonQueryAsync(ct);")]
     [InlineData("await using var lease = await one.AcquireAsync(wait, ct); await connection.ExecuteAsync(\"…\", new { token = lease.FencingToken.Value });")]
-    [InlineData("await using var lease = await one.AcquireAsync(wait, ct); await fence.GuardAsync(transaction, lease, ct); await command.ExecuteNonQueryAsync(ct);")]
+    [InlineData(
+        "await using var lease = await one.AcquireAsync(wait, ct); await fence.GuardAsync(transaction, lease, ct); "
+        + "await command.ExecuteNonQueryAsync(ct);")]
     [InlineData("await one.RunAsync(async (lease, stop) => { lease.ThrowIfLost(); await command.ExecuteNonQueryAsync(stop); }, ct);")]
-    [InlineData("await using var lease = await one.TryAcquireAsync(ct); await command.ExecuteNonQueryAsync(ct); await connection.ExecuteAsync($\"{lease?.FencingToken}\");")]
+    [InlineData(
+        "await using var lease = await one.TryAcquireAsync(ct); await command.ExecuteNonQueryAsync(ct); "
+        + "await connection.ExecuteAsync($\"{lease?.FencingToken}\");")]
     [InlineData("await command.ExecuteNonQueryAsync(ct); await context.SaveChangesAsync(ct);")]
     [InlineData("await using var lease = await one.AcquireAsync(wait, ct); await command.ExecuteScalarAsync(ct); await connection.QueryAsync(\"select …\");")]
     public Task Database_write_that_is_fenced_or_has_no_lease_is_not_reported(string statements) => Verify.DiagnosticsAsync(Method(statements));
@@ -36,7 +40,9 @@ public sealed class UnfencedWriteTests
 
         public static class Work
         {
-            public static async Task RunAsync(IDistributedLock one, TimeSpan wait, DbCommand command, DbConnection connection, DbTransaction transaction, DbContext context, SqlFence fence, CancellationToken ct)
+            public static async Task RunAsync(
+                IDistributedLock one, TimeSpan wait, DbCommand command, DbConnection connection, DbTransaction transaction,
+                DbContext context, SqlFence fence, CancellationToken ct)
             {
                 {{statements}}
             }

@@ -5,20 +5,29 @@ namespace RedisLocking.Analyzers.Tests.Harness;
 /// <summary>Represents source code with markup for its expected diagnostics, such as <c>{|RL0003:one.AcquireAsync(wait)|}</c>.</summary>
 internal sealed record MarkedCode(string Text, IReadOnlyList<string> Expected)
 {
+    private const string MarkerStart = "{|";
+    private const string MarkerEnd = "|}";
+
     public static MarkedCode Read(string source)
     {
         var text = new StringBuilder();
         var expected = new List<string>();
         var rest = source.ReplaceLineEndings("\n");
-        while (rest.IndexOf("{|RL", StringComparison.Ordinal) is var start and >= 0)
+        while (true)
         {
-            var end = rest.IndexOf("|}", start, StringComparison.Ordinal);
-            var id = rest.Substring(start + 2, 6);
-            var marked = rest[(start + 9)..end];
+            var start = rest.IndexOf(MarkerStart + "RL", StringComparison.Ordinal);
+            if (start < 0)
+                break;
+
+            var end = rest.IndexOf(MarkerEnd, start, StringComparison.Ordinal);
+            var idStart = start + MarkerStart.Length;
+            var colon = rest.IndexOf(':', idStart);
+            var id = rest[idStart..colon];
+            var marked = rest[(colon + 1)..end];
             text.Append(rest.AsSpan(0, start));
             expected.Add(Describe(id, text.Length, marked));
             text.Append(marked);
-            rest = rest[(end + 2)..];
+            rest = rest[(end + MarkerEnd.Length)..];
         }
 
         return new MarkedCode(text.Append(rest).ToString(), expected);

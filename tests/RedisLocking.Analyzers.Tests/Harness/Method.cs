@@ -1,5 +1,6 @@
 namespace RedisLocking.Analyzers.Tests.Harness;
 
+/// <summary>Builds source code for tests that analyze statements.</summary>
 internal static class Method
 {
     /// <summary>Wraps the statements in an async method whose parameters are a lock, a wait time and a cancellation token.</summary>

@@ -16,6 +16,7 @@ public enum LibraryForm
     Package,
 }
 
+/// <summary>Adds a referenced library to the project that a test analyzes.</summary>
 internal static class OtherProject
 {
     public static Project WithLibrary(this Project project, LibraryForm form, string source)
@@ -26,8 +27,8 @@ internal static class OtherProject
             project.MetadataReferences,
             new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
         using var image = new MemoryStream();
-        var isWhole = form is not LibraryForm.ReferenceAssembly;
-        library.Emit(image, options: new EmitOptions(metadataOnly: !isWhole, includePrivateMembers: isWhole)).Success.ShouldBeTrue();
+        var isFullAssembly = form is not LibraryForm.ReferenceAssembly;
+        library.Emit(image, options: new EmitOptions(metadataOnly: !isFullAssembly, includePrivateMembers: isFullAssembly)).Success.ShouldBeTrue();
         return project.AddMetadataReference(form is LibraryForm.Source ? library.ToMetadataReference() : MetadataReference.CreateFromImage(image.ToArray()));
     }
 }

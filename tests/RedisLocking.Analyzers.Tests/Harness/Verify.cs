@@ -4,6 +4,7 @@ using Microsoft.CodeAnalysis.CodeFixes;
 
 namespace RedisLocking.Analyzers.Tests.Harness;
 
+/// <summary>Provides assertions for diagnostics and code fixes. Expected diagnostics use the markup of <see cref="MarkedCode"/>.</summary>
 internal static class Verify
 {
     private static readonly IReadOnlyList<CodeFixProvider> Fixes =
@@ -23,7 +24,7 @@ internal static class Verify
         var found = await AnalyzedCode.FindAsync(change?.Invoke(project) ?? project);
 
         found.Select(diagnostic => Describe(diagnostic, marked.Text)).ShouldBe(marked.Expected);
-        return [.. found.Select(diagnostic => diagnostic.GetMessage(null))];
+        return [.. found.Select(diagnostic => diagnostic.GetMessage(formatProvider: null))];
     }
 
     /// <summary>Asserts the marked diagnostics for an executable whose source code starts with top-level statements.</summary>

@@ -61,7 +61,8 @@ public sealed class NameSpellingTests
     [InlineData("""locks.Mutex($"day:{day:O}");""")]
     [InlineData("""locks.Job($"day:{day}"); locks.Election(LockName.Format($"day:{day}"));""")]
     [InlineData("""Console.WriteLine($"day:{day}"); _ = new Exception($"day:{day}");""")]
-    public Task Matching_formats_and_strings_that_are_not_lock_names_are_not_reported(string statement) => Verify.DiagnosticsAsync(Code($"{Endpoint} {statement}"));
+    public Task Matching_formats_and_strings_that_are_not_lock_names_are_not_reported(string statement) =>
+        Verify.DiagnosticsAsync(Code($"{Endpoint} {statement}"));
 
     [Theory]
     [InlineData($"{ByDay} {Endpoint}", "")]
@@ -109,6 +110,6 @@ public sealed class NameSpellingTests
         compilation!.Emit(image).Diagnostics.ShouldNotContain(diagnostic => diagnostic.Severity >= DiagnosticSeverity.Warning);
         image.Position = 0;
         var assembly = new AssemblyLoadContext(name: null, isCollectible: true).LoadFromStream(image);
-        return (LockName)assembly.GetType("Names")!.GetMethod("Make")!.Invoke(null, null)!;
+        return (LockName)assembly.GetType("Names")!.GetMethod("Make")!.Invoke(obj: null, parameters: null)!;
     }
 }

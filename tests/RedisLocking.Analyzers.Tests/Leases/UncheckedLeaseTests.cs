@@ -27,7 +27,7 @@ public sealed class UncheckedLeaseTests
         (await Verify.DiagnosticsAsync(Method.With(statements), nullable: false)).ShouldHaveSingleItem().ShouldContain("NullReferenceException");
 
         // With nullable warnings, only the compiler reports the problem, as CS8602.
-        await Verify.DiagnosticsAsync(Method.With(Unmarked(statements)));
+        await Verify.DiagnosticsAsync(Method.With(RemoveMarkup(statements)));
     }
 
     [Theory]
@@ -57,7 +57,8 @@ public sealed class UncheckedLeaseTests
     [InlineData("await using var lease = await {|RL0004:one.TryAcquireAsync(wait, ct)|};", "await using var lease = await one.AcquireAsync(wait, ct);")]
     [InlineData("await using var lease = await {|RL0004:one.TryAcquireAsync(ct)|};", "await using var lease = await one.AcquireAsync(TimeSpan.Zero, ct);")]
     [InlineData("await using var lease = await {|RL0004:one.TryAcquireAsync()|};", "await using var lease = await one.AcquireAsync(TimeSpan.Zero);")]
-    public Task Code_fix_replaces_TryAcquireAsync_with_AcquireAsync(string statements, string expected) => Verify.CodeFixAsync(Method.With(statements), Method.With(expected));
+    public Task Code_fix_replaces_TryAcquireAsync_with_AcquireAsync(string statements, string expected) =>
+        Verify.CodeFixAsync(Method.With(statements), Method.With(expected));
 
-    private static string Unmarked(string statements) => MarkedCode.Read(statements).Text;
+    private static string RemoveMarkup(string statements) => MarkedCode.Read(statements).Text;
 }

@@ -111,11 +111,18 @@ public sealed class UnreleasedLeaseTests
 
     [Theory]
     [InlineData("await {|RL0003:one.AcquireAsync(wait, ct)|};", "await using var lease = await one.AcquireAsync(wait, ct);")]
-    [InlineData("_ = await {|RL0003:one.AcquireAsync(wait, ct)|}.ConfigureAwait(false);   // mine", "await using var lease = await one.AcquireAsync(wait, ct).ConfigureAwait(false);   // mine")]
+    [InlineData(
+        "_ = await {|RL0003:one.AcquireAsync(wait, ct)|}.ConfigureAwait(false);   // mine",
+        "await using var lease = await one.AcquireAsync(wait, ct).ConfigureAwait(false);   // mine")]
     [InlineData("var mine = await {|RL0003:one.AcquireAsync(wait, ct)|};", "await using var mine = await one.AcquireAsync(wait, ct);")]
-    [InlineData("// why\nILockLease mine = await {|RL0003:one.AcquireAsync(wait, ct)|};", "// why\nawait using ILockLease mine = await one.AcquireAsync(wait, ct);")]
-    [InlineData("var lease = 1;\nawait {|RL0003:one.AcquireAsync(wait, ct)|};\nawait DoAsync(lease);", "var lease = 1;\nawait using var lease2 = await one.AcquireAsync(wait, ct);\nawait DoAsync(lease);")]
-    public Task Code_fix_declares_the_lease_with_await_using(string statements, string expected) => Verify.CodeFixAsync(Method.With(statements), Method.With(expected));
+    [InlineData(
+        "// why\nILockLease mine = await {|RL0003:one.AcquireAsync(wait, ct)|};",
+        "// why\nawait using ILockLease mine = await one.AcquireAsync(wait, ct);")]
+    [InlineData(
+        "var lease = 1;\nawait {|RL0003:one.AcquireAsync(wait, ct)|};\nawait DoAsync(lease);",
+        "var lease = 1;\nawait using var lease2 = await one.AcquireAsync(wait, ct);\nawait DoAsync(lease);")]
+    public Task Code_fix_declares_the_lease_with_await_using(string statements, string expected) =>
+        Verify.CodeFixAsync(Method.With(statements), Method.With(expected));
 
     [Theory]
     [InlineData("if (wait > TimeSpan.Zero) await {|RL0003:one.AcquireAsync(wait, ct)|};")]

@@ -6,12 +6,24 @@ namespace RedisLocking.Analyzers.Tests.Migrations;
 public sealed class OldCallTests
 {
     [Theory]
-    [InlineData("await using (await {|RL0008:old.AcquireLockAsync(\"a\")|}) Work();", "await using (await locks.Mutex(\"a\").AcquireAsync(Timeout.InfiniteTimeSpan)) Work();")]
-    [InlineData("await using (await {|RL0008:old.AcquireLockAsync(\"a\", wait, ct)|}) Work();", "await using (await locks.Mutex(\"a\").AcquireAsync(wait, ct)) Work();")]
-    [InlineData("await using (await {|RL0008:old.CreateLock(\"a\" + 1).AcquireAsync(cancellationToken: ct)|}) Work();", "await using (await locks.Mutex(\"a\" + 1).AcquireAsync(Timeout.InfiniteTimeSpan, ct)) Work();")]
-    [InlineData("await using (await {|RL0008:readers.AcquireReadLockAsync(\"a\", wait)|}.ConfigureAwait(false)) Work();", "await using (await locks.ReadLock(\"a\").AcquireAsync(wait).ConfigureAwait(false)) Work();")]
-    [InlineData("await using (await {|RL0008:readers.CreateReaderWriterLock(\"a\").AcquireWriteLockAsync(wait)|}) Work();", "await using (await locks.WriteLock(\"a\").AcquireAsync(wait)) Work();")]
-    [InlineData("await using (await {|RL0008:places.CreateSemaphore(\"a\", 5).AcquireAsync(wait)|}) Work();", "await using (await locks.Semaphore(\"a\", 5).AcquireAsync(wait)) Work();")]
+    [InlineData(
+        "await using (await {|RL0008:old.AcquireLockAsync(\"a\")|}) Work();",
+        "await using (await locks.Mutex(\"a\").AcquireAsync(Timeout.InfiniteTimeSpan)) Work();")]
+    [InlineData(
+        "await using (await {|RL0008:old.AcquireLockAsync(\"a\", wait, ct)|}) Work();",
+        "await using (await locks.Mutex(\"a\").AcquireAsync(wait, ct)) Work();")]
+    [InlineData(
+        "await using (await {|RL0008:old.CreateLock(\"a\" + 1).AcquireAsync(cancellationToken: ct)|}) Work();",
+        "await using (await locks.Mutex(\"a\" + 1).AcquireAsync(Timeout.InfiniteTimeSpan, ct)) Work();")]
+    [InlineData(
+        "await using (await {|RL0008:readers.AcquireReadLockAsync(\"a\", wait)|}.ConfigureAwait(false)) Work();",
+        "await using (await locks.ReadLock(\"a\").AcquireAsync(wait).ConfigureAwait(false)) Work();")]
+    [InlineData(
+        "await using (await {|RL0008:readers.CreateReaderWriterLock(\"a\").AcquireWriteLockAsync(wait)|}) Work();",
+        "await using (await locks.WriteLock(\"a\").AcquireAsync(wait)) Work();")]
+    [InlineData(
+        "await using (await {|RL0008:places.CreateSemaphore(\"a\", 5).AcquireAsync(wait)|}) Work();",
+        "await using (await locks.Semaphore(\"a\", 5).AcquireAsync(wait)) Work();")]
     [InlineData(
         "await using var handle = await {|RL0008:old.TryAcquireLockAsync(\"a\", wait)|}; if (handle != null) Work(handle.HandleLostToken);",
         "await using var handle = await locks.Mutex(\"a\").TryAcquireAsync(wait); if (handle != null) Work(handle.Lost);")]
@@ -20,8 +32,10 @@ public sealed class OldCallTests
         "await using var redLock = await locks.Mutex(\"a\", new LeaseOptions { Ttl = expiry }).TryAcquireAsync(); if (redLock is not null) Work();")]
     [InlineData(
         "await using var redLock = await {|RL0008:factory.CreateLockAsync(\"a\", expiry, wait, retry, ct)|}; if (!redLock.IsAcquired) return; Work();",
-        "await using var redLock = await locks.Mutex(\"a\", new LeaseOptions { Ttl = expiry }).TryAcquireAsync(wait, ct); if (redLock is null) return; Work();")]
-    public Task Code_fix_replaces_an_old_library_call_with_its_equivalent(string statements, string expected) => Verify.CodeFixAsync(CreateSource(statements), CreateSource(expected));
+        "await using var redLock = await locks.Mutex(\"a\", new LeaseOptions { Ttl = expiry }).TryAcquireAsync(wait, ct); "
+        + "if (redLock is null) return; Work();")]
+    public Task Code_fix_replaces_an_old_library_call_with_its_equivalent(string statements, string expected) =>
+        Verify.CodeFixAsync(CreateSource(statements), CreateSource(expected));
 
     [Theory]
     [InlineData("Medallion.Threading.IDistributedSynchronizationHandle handle = await old.AcquireLockAsync(\"a\"); await handle.DisposeAsync();")]

@@ -12,8 +12,9 @@ public sealed class FencedAttributeTests
         public sealed class FencedAttribute<T> : Attribute, IFencedWork
         {
             public void CheckSetUp(IServiceProvider services) { }
-            public void CheckAnswerStore(IServiceProvider services, IAnswerStore answers) { }
-            public Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken ct) => throw new NotSupportedException();
+            public void CheckAnswerStore(IServiceProvider services, IAnswerStore responseStore) { }
+            public Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken ct) =>
+                throw new NotSupportedException();
         }
         """;
 
@@ -21,7 +22,10 @@ public sealed class FencedAttributeTests
     [InlineData($"public class Orders {{ [{Fenced}] public void Pay() {{ }} }}", Guard)]
     [InlineData($"class Chat : Microsoft.AspNetCore.SignalR.Hub {{ [{Fenced}] public void Send() {{ }} }}", Guard)]
     [InlineData($"class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel {{ [{Fenced}] public void OnPost() {{ }} }}", "put it on the class of the page")]
-    [InlineData($"record Pay : IRequest; [{Fenced}] class Handler : IRequestHandler<Pay> {{ public Task Handle(Pay request, CancellationToken ct) => Task.CompletedTask; }}", "put it on the request")]
+    [InlineData(
+        $"record Pay : IRequest; [{Fenced}] class Handler : IRequestHandler<Pay> "
+        + "{ public Task Handle(Pay request, CancellationToken ct) => Task.CompletedTask; }",
+        "put it on the request")]
     [InlineData($"[{Fenced}] record Pay(int Id);", "and declare [assembly: ReadsLockAttributes(AttributePlaces.Messages)]")]
     public async Task Misplaced_Fenced_attribute_is_reported_even_if_the_application_reads_lock_attributes(string source, string advice)
     {

@@ -21,9 +21,9 @@ public sealed class MissingRegistrationTests
     [InlineData("""[{|RL0010:Locked("a")|}] public class Chat : Microsoft.AspNetCore.SignalR.Hub;""", ".AddEndpointLocking()")]
     public async Task Locked_endpoint_is_reported_only_without_its_registration(string source, string registration)
     {
-        (await Verify.ProgramDiagnosticsAsync(Program("", source))).ShouldHaveSingleItem()
+        (await Verify.ProgramDiagnosticsAsync(CreateProgram("", source))).ShouldHaveSingleItem()
             .ShouldEndWith("on an endpoint; call builder.Services.AddEndpointLocking()");
-        await Verify.ProgramDiagnosticsAsync(Program(registration, Unmarked(source)));
+        await Verify.ProgramDiagnosticsAsync(CreateProgram(registration, RemoveMarkup(source)));
     }
 
     [Theory]
@@ -31,7 +31,8 @@ public sealed class MissingRegistrationTests
     [InlineData(".AddMediatRLocking()", Lambda)]
     [InlineData(".AddLocking()", """app.MapPost("/", [Locked("a"), {|RL0010:Idempotent|}] () => 1);""")]
     [InlineData(AddMediatR + ".AddEndpointLocking()", Request)]
-    public Task Unrelated_registration_does_not_suppress_RL0010(string services, string source) => Verify.ProgramDiagnosticsAsync(Program(services, source));
+    public Task Unrelated_registration_does_not_suppress_RL0010(string services, string source) =>
+        Verify.ProgramDiagnosticsAsync(CreateProgram(services, source));
 
     [Theory]
     [InlineData(Request, ".AddMediatRLocking()")]
@@ -41,19 +42,20 @@ public sealed class MissingRegistrationTests
     [InlineData("[{|RL0010:Locked|}] record Pay : IRequest, ILockedRequest { public LockName LockName => default; }", ".AddMediatRLocking()")]
     public async Task Locked_request_is_reported_only_without_its_registration(string source, string registration)
     {
-        (await Verify.ProgramDiagnosticsAsync(Program(AddMediatR, source))).ShouldHaveSingleItem().ShouldEndWith("call builder.Services.AddMediatRLocking()");
-        await Verify.ProgramDiagnosticsAsync(Program(AddMediatR + registration, Unmarked(source)));
+        (await Verify.ProgramDiagnosticsAsync(CreateProgram(AddMediatR, source))).ShouldHaveSingleItem()
+            .ShouldEndWith("call builder.Services.AddMediatRLocking()");
+        await Verify.ProgramDiagnosticsAsync(CreateProgram(AddMediatR + registration, RemoveMarkup(source)));
     }
 
     [Fact]
     public async Task RL0010_explains_that_AddLocking_must_be_inside_AddMediatR() =>
-        (await Verify.ProgramDiagnosticsAsync(Program(AddMediatR + ".AddLocking()", Request)))
+        (await Verify.ProgramDiagnosticsAsync(CreateProgram(AddMediatR + ".AddLocking()", Request)))
             .ShouldHaveSingleItem().ShouldEndWith("AddLocking() outside of AddMediatR(…) is only for endpoints");
 
     [Fact]
     public async Task RL0010_includes_the_name_of_a_missing_package() =>
         (await Verify.ProgramDiagnosticsAsync(
-            Program("", Lambda),
+            CreateProgram("", Lambda),
             project => project.WithMetadataReferences(
                 project.MetadataReferences.Where(reference => Path.GetFileName(reference.Display) != "RedisLocking.AspNetCore.dll"))))
         .ShouldHaveSingleItem().ShouldEndWith("of the package RedisLocking.AspNetCore");
@@ -63,42 +65,44 @@ public sealed class MissingRegistrationTests
     [InlineData("MediatRRequests", Request)]
     public async Task Only_the_matching_ReadsLockAttributes_value_suppresses_RL0010(string place, string source)
     {
-        await Verify.ProgramDiagnosticsAsync($"[assembly: ReadsLockAttributes(~AttributePlaces.{place})] {Program(AddMediatR, source)}");
-        await Verify.ProgramDiagnosticsAsync($"[assembly: ReadsLockAttributes(AttributePlaces.{place})] {Program(AddMediatR, Unmarked(source))}");
+        await Verify.ProgramDiagnosticsAsync($"[assembly: ReadsLockAttributes(~AttributePlaces.{place})] {CreateProgram(AddMediatR, source)}");
+        await Verify.ProgramDiagnosticsAsync($"[assembly: ReadsLockAttributes(AttributePlaces.{place})] {CreateProgram(AddMediatR, RemoveMarkup(source))}");
     }
 
     [Theory]
     [InlineData("class Own { object? Read(Endpoint endpoint) => endpoint.Metadata.GetMetadata<LockedAttribute>(); }")]
     [InlineData("class Elsewhere { void Add(IServiceCollection services) => LockingServiceCollectionExtensions.AddEndpointLocking(services); }")]
     [InlineData("class Tests { [Xunit.Fact] public void Runs() { } }")]
-    public Task RL0010_is_not_reported_in_a_project_with_a_custom_reader_or_tests(string types) => Verify.ProgramDiagnosticsAsync(Program("", Unmarked(Lambda) + types));
+    public Task RL0010_is_not_reported_in_a_project_with_a_custom_reader_or_tests(string types) =>
+        Verify.ProgramDiagnosticsAsync(CreateProgram("", RemoveMarkup(Lambda) + types));
 
     [Fact]
-    public Task RL0010_is_not_reported_in_a_class_library() => Verify.DiagnosticsAsync($"class Host {{ void Run() {{ {Program("", Unmarked(Lambda))} }} }}");
+    public Task RL0010_is_not_reported_in_a_class_library() =>
+        Verify.DiagnosticsAsync($"class Host {{ void Run() {{ {CreateProgram("", RemoveMarkup(Lambda))} }} }}");
 
     [Fact]
     public Task RL0010_is_not_reported_in_an_executable_without_a_host() =>
-        Verify.ProgramDiagnosticsAsync($"""Console.WriteLine(); [Locked("a")] public class Orders : ControllerBase; {Unmarked(Request)}""");
+        Verify.ProgramDiagnosticsAsync($"""Console.WriteLine(); [Locked("a")] public class Orders : ControllerBase; {RemoveMarkup(Request)}""");
 
     [Theory]
     [InlineData(LibraryForm.Source)]
     [InlineData(LibraryForm.ReferenceAssembly)]
     [InlineData(LibraryForm.Package)]
     public Task RL0010_is_not_reported_if_a_library_might_contain_the_registration(LibraryForm form) => Verify.ProgramDiagnosticsAsync(
-        Program(".AddShop()", Unmarked(Lambda)),
+        CreateProgram(".AddShop()", RemoveMarkup(Lambda)),
         project => project.WithLibrary(
             form, "public static class Shop { public static void AddShop(this IServiceCollection services) => services.AddEndpointLocking(); }"));
 
     [Fact]
     public Task RL0010_is_reported_despite_a_package_that_does_not_use_RedisLocking() => Verify.ProgramDiagnosticsAsync(
-        Program(".AddShop()", Lambda),
+        CreateProgram(".AddShop()", Lambda),
         project => project.WithLibrary(LibraryForm.Package, "public static class Shop { public static void AddShop(this IServiceCollection services) { } }"));
 
     [Fact]
     public async Task RL0009_and_RL0010_are_reported_by_single_file_analysis()
     {
         using var workspace = new AdhocWorkspace();
-        var project = AnalyzedCode.CreateProject(workspace, Program("", Unmarked(Lambda) + """[Locked("a")] record Pay;""")).AsExecutable();
+        var project = AnalyzedCode.CreateProject(workspace, CreateProgram("", RemoveMarkup(Lambda) + """[Locked("a")] record Pay;""")).AsExecutable();
         var model = (await project.Documents.Last().GetSemanticModelAsync())!;
 
         var found = await model.Compilation.WithAnalyzers(AnalyzedCode.Analyzers)
@@ -107,8 +111,8 @@ public sealed class MissingRegistrationTests
         found.Select(diagnostic => diagnostic.Id).ShouldBe(["RL0009", "RL0010"], ignoreOrder: true);
     }
 
-    private static string Unmarked(string source) => MarkedCode.Read(source).Text;
+    private static string RemoveMarkup(string source) => MarkedCode.Read(source).Text;
 
-    private static string Program(string services, string rest) =>
+    private static string CreateProgram(string services, string rest) =>
         $"var builder = WebApplication.CreateBuilder(); builder.Services.AddInMemoryLocking(){services}; var app = builder.Build(); {rest}";
 }

@@ -17,13 +17,31 @@ public sealed class ReadAttributeTests
     [InlineData("""app.MapPost("/", Orders.Pay); class Orders { [Locked("a")] public static int Pay() => 1; }""")]
     [InlineData("""app.MapPost("/", new Orders<int>().Pay<int>); class Orders<T> { [Locked("a")] public int Pay<TOther>() => 1; }""")]
     [InlineData("""app.MapPost("/", "text".Pay); static class Orders { [Locked("a")] public static int Pay(this string text) => 1; }""")]
-    [InlineData("""app.MapPost("/", Orders.Pay); partial class Orders { public static partial int Pay(); [Locked("a")] public static partial int Pay() => 1; }""")]
-    [InlineData("""app.MapPost("/", Orders.Pay); partial class Orders { [Locked("a")] public static partial int Pay(); public static partial int Pay() => 1; }""")]
-    [InlineData("""app.MapPost("/", ((IOrders)new Orders()).Pay); interface IOrders { int Pay(); } class Orders : IOrders { [Locked("a")] int IOrders.Pay() => 1; }""")]
-    [InlineData("""app.MapPost("/", ((IOrders)new Orders()).Pay); interface IOrders { int Pay(); } class Base { [Locked("a")] public int Pay() => 1; } class Orders : Base, IOrders;""")]
-    [InlineData("""app.MapPost("/", new Orders().Pay); class Base { [Locked("a")] public virtual int Pay() => 1; } class Orders : Base { public override int Pay() => 2; }""")]
+    [InlineData("""
+        app.MapPost("/", Orders.Pay);
+        partial class Orders { public static partial int Pay(); [Locked("a")] public static partial int Pay() => 1; }
+        """)]
+    [InlineData("""
+        app.MapPost("/", Orders.Pay);
+        partial class Orders { [Locked("a")] public static partial int Pay(); public static partial int Pay() => 1; }
+        """)]
+    [InlineData("""
+        app.MapPost("/", ((IOrders)new Orders()).Pay); interface IOrders { int Pay(); }
+        class Orders : IOrders { [Locked("a")] int IOrders.Pay() => 1; }
+        """)]
+    [InlineData("""
+        app.MapPost("/", ((IOrders)new Orders()).Pay); interface IOrders { int Pay(); }
+        class Base { [Locked("a")] public int Pay() => 1; } class Orders : Base, IOrders;
+        """)]
+    [InlineData("""
+        app.MapPost("/", new Orders().Pay); class Base { [Locked("a")] public virtual int Pay() => 1; }
+        class Orders : Base { public override int Pay() => 2; }
+        """)]
     [InlineData("""class Orders { public Delegate Handler => Pay; [Locked("a")] static int Pay() => 1; }""")]
-    [InlineData("""class Orders : ControllerBase { public static void Map(WebApplication app) => app.MapPost("/", Pay); [Locked("a")] static int Pay() => 1; }""")]
+    [InlineData("""
+        class Orders : ControllerBase { public static void Map(WebApplication app) => app.MapPost("/", Pay);
+        [Locked("a")] static int Pay() => 1; }
+        """)]
     [InlineData("""app.MapPost("/", typeof(Orders).GetMethod("Pay")!.CreateDelegate<Action>()); class Orders { [Locked("a")] public static void Pay() { } }""")]
     public Task Attribute_on_a_possible_handler_function_is_not_reported(string source) => Verify.ProgramDiagnosticsAsync(Start + source);
 
@@ -37,7 +55,10 @@ public sealed class ReadAttributeTests
     [InlineData("""[Locked("a")] public class OrdersController { [Idempotent] public void Pay() { } }""")]
     [InlineData("""[Locked("a"), Controller] public class Orders { [Idempotent] public void Pay() { } }""")]
     [InlineData("""[ApiController] public class Base; [Locked("a")] public class Orders : Base { [Idempotent] public void Pay() { } }""")]
-    [InlineData("""[Locked("a")] public abstract class Base<T> { [Idempotent] public abstract void Pay(); } public class OrdersController : Base<int> { public override void Pay() { } }""")]
+    [InlineData("""
+        [Locked("a")] public abstract class Base<T> { [Idempotent] public abstract void Pay(); }
+        public class OrdersController : Base<int> { public override void Pay() { } }
+        """)]
     [InlineData("""[Locked("a"), Idempotent] public class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel;""")]
     [InlineData("""[Locked("a"), Microsoft.AspNetCore.Mvc.RazorPages.Infrastructure.PageModel] public class Edit { public void OnPost() { } }""")]
     [InlineData("""[Locked("a"), Microsoft.AspNetCore.Components.Route("/edit")] public class Edit : Microsoft.AspNetCore.Components.ComponentBase;""")]
@@ -48,7 +69,10 @@ public sealed class ReadAttributeTests
         [Locked("a")] public class Orders : OrdersBase { [Locked("b")] public override void Pay() { } }
         namespace Grpc.Core { public class BindServiceMethodAttribute : Attribute; }
         """)]
-    [InlineData("""[Locked("a")] public static class Orders { [WolverinePost, Idempotent] public static void Pay() { } } class WolverinePostAttribute : Attribute;""")]
+    [InlineData("""
+        [Locked("a")] public static class Orders { [WolverinePost, Idempotent] public static void Pay() { } }
+        class WolverinePostAttribute : Attribute;
+        """)]
     [InlineData("""app.MapPost("/", () => 1).WithLockAttributesOf(typeof(Pay)); [Idempotent] class Base; [Locked("a")] class Pay : Base;""")]
     [InlineData("""void Map<T>() => app.MapPost("/", () => 1).WithLockAttributesOf(typeof(T)); [Locked("a")] class Pay;""")]
     [InlineData("""app.MapPost("/", () => 1).WithLockAttributesOf(typeof(Pay<>)); [Locked("a")] class Pay<T>;""")]

@@ -11,31 +11,60 @@ public sealed class UnreadAttributeTests
     private const string Handle = "public Task Handle(Pay request, CancellationToken ct) => Task.CompletedTask;";
     private const string Route = """Microsoft.AspNetCore.Components.Route("/pay")""";
     private const string Component = "Microsoft.AspNetCore.Components.ComponentBase";
-    private const string Mode = "class Server : Microsoft.AspNetCore.Components.RenderModeAttribute { public override Microsoft.AspNetCore.Components.IComponentRenderMode Mode => null; }";
+    private const string Mode = "class Server : Microsoft.AspNetCore.Components.RenderModeAttribute "
+        + "{ public override Microsoft.AspNetCore.Components.IComponentRenderMode Mode => null; }";
     private const string FastEndpoints = "namespace FastEndpoints { public abstract class BaseEndpoint; }";
 
     public static TheoryData<string, AttributePlaces, string> Places => new()
     {
-        { $"record Pay : IRequest; [{Locked}] class Handler : IRequestHandler<Pay> {{ {Handle} }}", AttributePlaces.Services, "on a handler; put it on the request" },
-        { $"record Pay : IRequest; class Handler : IRequestHandler<Pay> {{ [{Locked}] {Handle} }}", AttributePlaces.Services, "on a handler; put it on the request" },
+        {
+            $"record Pay : IRequest; [{Locked}] class Handler : IRequestHandler<Pay> {{ {Handle} }}",
+            AttributePlaces.Services,
+            "on a handler; put it on the request"
+        },
+        {
+            $"record Pay : IRequest; class Handler : IRequestHandler<Pay> {{ [{Locked}] {Handle} }}",
+            AttributePlaces.Services,
+            "on a handler; put it on the request"
+        },
         { $"[{Locked}] record Mail : IJob; interface IJob;", AttributePlaces.Messages, "IMessageLocks" },
         { $"[{Idempotent}] record Pay : IRequest;", AttributePlaces.MediatRRequests, "put it on the endpoint that sends it" },
         { $"[{Idempotent}] record Pay(int Id);", AttributePlaces.Messages, "put it on the endpoint that sends it" },
         { $"[{Locked}] public record Pay(int Id);", AttributePlaces.Messages, "run the message through IMessageLocks in its pipeline, and declare [assembly:" },
         { $"[{Locked}] public class Pay {{ public int Id {{ get; set; }} }}", AttributePlaces.Messages, "IMessageLocks" },
-        { $"[{Locked}] class Pay : ILockedMessage {{ public LockName LockName => Name(); LockName Name() => default; }}", AttributePlaces.Messages, "IMessageLocks" },
+        {
+            $"[{Locked}] class Pay : ILockedMessage {{ public LockName LockName => Name(); LockName Name() => default; }}",
+            AttributePlaces.Messages,
+            "IMessageLocks"
+        },
         { $"[{Locked}] public class Orders {{ public void Pay() {{ }} }}", AttributePlaces.Services, AcquireLock },
         { $"[{Locked}] public abstract class Job : Microsoft.Extensions.Hosting.BackgroundService;", AttributePlaces.Services, AcquireLock },
         { $"public class Orders {{ [{Locked}] public void Pay() {{ }} }}", AttributePlaces.Services, AcquireLock },
         { $"public class Orders {{ [{Idempotent}] public void Pay() {{ }} }}", AttributePlaces.Services, "only endpoints can be idempotent" },
         { $"public interface IOrders {{ [{Locked}] void Pay(); }}", AttributePlaces.Services, AcquireLock },
-        { $"class Chat : Microsoft.AspNetCore.SignalR.Hub {{ [{Locked}] public void Send() {{ }} }}", AttributePlaces.Services, $"on a method of a hub; {AcquireLock}" },
+        {
+            $"class Chat : Microsoft.AspNetCore.SignalR.Hub {{ [{Locked}] public void Send() {{ }} }}",
+            AttributePlaces.Services,
+            $"on a method of a hub; {AcquireLock}"
+        },
         { $"public class Orders : ControllerBase {{ [{Locked}, HttpPost] private void Pay() {{ }} }}", AttributePlaces.Services, "put it on the action" },
-        { $"class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel {{ [{Idempotent}] public void OnPost() {{ }} }}", AttributePlaces.Services, "put it on the class of the page" },
+        {
+            $"class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel {{ [{Idempotent}] public void OnPost() {{ }} }}",
+            AttributePlaces.Services,
+            "put it on the class of the page"
+        },
         { $"[{Route}, {Locked}, Server] class Pay : {Component}; {Mode}", AttributePlaces.Services, "component; acquire the lock in the event handler" },
         { $"[{Locked}] class Pay : {Component};", AttributePlaces.Services, "on a component that is not a page" },
-        { $"[{Route}] class Pay : {Component} {{ [{Locked}] void Click() {{ }} Action OnClick => Click; }}", AttributePlaces.Services, "on a method of a component" },
-        { $"class Pay : FastEndpoints.BaseEndpoint {{ [{Locked}] public void HandleAsync() {{ }} }} {FastEndpoints}", AttributePlaces.Services, "put it on the class of the endpoint" },
+        {
+            $"[{Route}] class Pay : {Component} {{ [{Locked}] void Click() {{ }} Action OnClick => Click; }}",
+            AttributePlaces.Services,
+            "on a method of a component"
+        },
+        {
+            $"class Pay : FastEndpoints.BaseEndpoint {{ [{Locked}] public void HandleAsync() {{ }} }} {FastEndpoints}",
+            AttributePlaces.Services,
+            "put it on the class of the endpoint"
+        },
     };
 
     [Theory]

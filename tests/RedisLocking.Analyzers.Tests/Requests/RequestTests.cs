@@ -31,7 +31,7 @@ public sealed class RequestTests
     [Fact]
     public Task Placeholders_are_checked_for_every_kind_of_MediatR_request() => Verify.DiagnosticsAsync(
         """
-        [Locked({|RL0002:"a:{Idd}"|})] public sealed record Ask(int Id) : IRequest<int>;
+        [Locked({|RL0002:"a:{Idd}"|})] public sealed record Query(int Id) : IRequest<int>;
         [Locked({|RL0002:"a:{Idd}"|})] public sealed record Watch(int Id) : IStreamRequest<int>;
         [Locked({|RL0002:"a:{Idd}"|})] public readonly record struct Small(int Id) : IRequest;
         [Locked("a:{Id}", {|RL0002:"b:{Idd}/{Id}"|})] public sealed record Two(int Id) : IRequest;
@@ -47,7 +47,8 @@ public sealed class RequestTests
         [Locked("a:{Value}/{Value.Any}/{Name}")] public sealed record Open<T>(T Value, string Name) : IRequest;
         [{|RL0009:Locked("a:{Idd}")|}] public sealed record NoRequest(int Id);
         [Locked("a:{Idd}")] public abstract record Abstract(int Id) : IRequest;
-        [Locked("a:{When}/{Kind}/{Address}/{Flag}/{Code}/{Maybe}/{Inherited}")] public sealed record Values(DateTimeOffset When, DayOfWeek Kind, Uri Address, bool Flag, Code Code, Guid? Maybe) : Base, IRequest;
+        [Locked("a:{When}/{Kind}/{Address}/{Flag}/{Code}/{Maybe}/{Inherited}")]
+        public sealed record Values(DateTimeOffset When, DayOfWeek Kind, Uri Address, bool Flag, Code Code, Guid? Maybe) : Base, IRequest;
         public abstract record Base { public int Inherited { get; init; } }
         public sealed record Code(string Text) { public override string ToString() => Text; }
 
@@ -89,6 +90,9 @@ public sealed class RequestTests
         public sealed record Pay(int Id, User User, Money? Note, string[] Lines) : IRequest;
         public sealed record User(string Name, Mail? Email);
         public sealed record Mail(string Text, string Host) { public override string ToString() => Text; }
-        public readonly record struct Money(decimal Value, int Length) : IFormattable { public string ToString(string? format, IFormatProvider? provider) => ""; }
+        public readonly record struct Money(decimal Value, int Length) : IFormattable
+        {
+            public string ToString(string? format, IFormatProvider? provider) => "";
+        }
         """;
 }
