@@ -13,7 +13,8 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     [Fact]
     public async Task Elected_service_runs_only_on_the_leader()
     {
-        var (first, second) = (await LeadAsync("server-1"), await WaitAsync("server-2"));
+        var first = await StartLeaderAsync("server-1");
+        var second = await StartStandbyAsync("server-2");
 
         (first.Run.IsRunning, second.Run.Runs).ShouldBe((true, 0));
         (first.Status.IsLeader, second.Status.IsLeader).ShouldBe((true, false));
@@ -27,13 +28,13 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     {
         var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var draining = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var first = await LeadAsync("server-1", async cancellationToken =>
+        var first = await StartLeaderAsync("server-1", async cancellationToken =>
         {
             await cancellationToken.WaitForCancellationAsync();
             draining.SetResult();
             await drained.Task;
         });
-        var second = await WaitAsync("server-2");
+        var second = await StartStandbyAsync("server-2");
 
         var stopping = first.StopAsync();
         await draining.Task.WithTestTimeout();
@@ -49,12 +50,13 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     [Fact]
     public async Task Lost_leadership_cancels_the_service_and_the_instance_campaigns_again_immediately()
     {
-        var (first, second) = (await LeadAsync("server-1"), await WaitAsync("server-2"));
+        var first = await StartLeaderAsync("server-1");
+        var second = await StartStandbyAsync("server-2");
 
         await _locks.Administration.ForceReleaseAsync("billing");
 
         await Eventually.BecomesTrueAsync(() => second.Run.IsRunning && !first.Run.IsRunning, "the second server ran the service, and the first one did not");
-        await WaitersAsync(1);
+        await WaitForCandidatesAsync(1);
         (first.Status.IsLeader, first.Status.LastFailure).ShouldBe((false, null));
         await second.StopAsync();
         await Eventually.BecomesTrueAsync(() => first.Run.Runs == 2, "the first server led again");
@@ -64,24 +66,24 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     public async Task Leader_resigns_and_delays_its_next_campaign_if_the_service_fails()
     {
         var fails = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var first = await LeadAsync("server-1", _ => fails.Task);
-        var second = await WaitAsync("server-2");
+        var first = await StartLeaderAsync("server-1", _ => fails.Task);
+        var second = await StartStandbyAsync("server-2");
 
         fails.SetException(new InvalidOperationException("no invoices"));
 
         await Eventually.BecomesTrueAsync(() => second.Run.IsRunning, "the second server ran the service meanwhile");
         await Eventually.BecomesTrueAsync(() => _time.ArmedTimers > 0, "the first server paused");
         first.Status.LastFailure.ShouldBeOfType<InvalidOperationException>().Message.ShouldBe("no invoices");
-        await WaitersAsync(0);
+        await WaitForCandidatesAsync(0);
 
         _time.Advance(TimeSpan.FromSeconds(1));
-        await WaitersAsync(1);
+        await WaitForCandidatesAsync(1);
     }
 
     [Fact]
     public async Task Elected_service_that_completes_runs_again_after_a_delay()
     {
-        var first = await LeadAsync("server-1", _ => Task.CompletedTask);
+        var first = await StartLeaderAsync("server-1", _ => Task.CompletedTask);
         await Eventually.BecomesTrueAsync(() => _time.ArmedTimers > 0, "the server paused");
         _time.Advance(TimeSpan.FromMilliseconds(499));
         (_time.ArmedTimers, first.Run.Runs).ShouldBe((1, 1));
@@ -115,17 +117,17 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
         await _locks.DisposeAsync();
     }
 
-    private async Task<Server> LeadAsync(string value, Func<CancellationToken, Task>? work = null)
+    private async Task<Server> StartLeaderAsync(string value, Func<CancellationToken, Task>? work = null)
     {
         var server = await StartAsync(value, work);
         await Eventually.BecomesTrueAsync(() => server.Run.Runs > 0, $"{value} ran its service");
         return server;
     }
 
-    private async Task<Server> WaitAsync(string value)
+    private async Task<Server> StartStandbyAsync(string value)
     {
         var server = await StartAsync(value);
-        await WaitersAsync(1);
+        await WaitForCandidatesAsync(1);
         return server;
     }
 
@@ -137,6 +139,7 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
         return server;
     }
 
-    private Task WaitersAsync(int count) =>
-        Eventually.BecomesTrueAsync(async () => ((await _locks.Administration.FindAsync("billing"))?.Waiters ?? 0) == count, $"{count} servers waited to lead");
+    private Task WaitForCandidatesAsync(int count) =>
+        Eventually.BecomesTrueAsync(
+            async () => ((await _locks.Administration.FindAsync("billing"))?.Waiters ?? 0) == count, $"{count} servers waited to lead");
 }

@@ -13,14 +13,14 @@ public sealed class RegistrationTests
         await using var locks = new InMemoryLockProvider();
         await using var server = new Server(locks, "server-1", TimeProvider.System);
         var checks = server.Services.GetRequiredService<HealthCheckService>();
-        (await LeaderAsync()).ShouldBe((HealthStatus.Unhealthy, "This instance does not lead 'billing'."));
+        (await CheckLeaderHealthAsync()).ShouldBe((HealthStatus.Unhealthy, "This instance does not lead 'billing'."));
 
         await server.StartAsync();
         await Eventually.BecomesTrueAsync(() => server.Run.IsRunning, "the server led");
 
-        (await LeaderAsync()).ShouldBe((HealthStatus.Healthy, "This instance leads 'billing'."));
+        (await CheckLeaderHealthAsync()).ShouldBe((HealthStatus.Healthy, "This instance leads 'billing'."));
 
-        async Task<(HealthStatus, string?)> LeaderAsync()
+        async Task<(HealthStatus, string?)> CheckLeaderHealthAsync()
         {
             var entry = (await checks.CheckHealthAsync(check => check.Tags.Contains("leader"))).Entries.ShouldHaveSingleItem();
             entry.Key.ShouldBe("leader:billing");

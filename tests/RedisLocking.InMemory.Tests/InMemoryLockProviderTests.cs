@@ -10,7 +10,7 @@ public sealed class InMemoryLockProviderTests
     [InlineData(-1)]
     [InlineData(99)]
     [InlineData((24 * 60 * 60 * 1000) + 1)]
-    public void Constructor_TtlOutsideItsLimits_ThrowsWithTheOptionAndTheLimits(int milliseconds)
+    public void Constructor_rejects_an_out_of_range_TTL_and_reports_the_option_and_its_limits(int milliseconds)
     {
         var options = new InMemoryLockOptions { Ttl = TimeSpan.FromMilliseconds(milliseconds) };
 
@@ -24,7 +24,7 @@ public sealed class InMemoryLockProviderTests
     [InlineData(0)]
     [InlineData(-1)]
     [InlineData(99)]
-    public void Constructor_MaxHoldBelowItsLimit_ThrowsWithTheOptionAndTheLimit(int milliseconds)
+    public void Constructor_rejects_a_MaxHold_below_the_minimum_and_reports_the_option_and_its_limit(int milliseconds)
     {
         var options = new InMemoryLockOptions { MaxHold = TimeSpan.FromMilliseconds(milliseconds) };
 
@@ -32,24 +32,24 @@ public sealed class InMemoryLockProviderTests
     }
 
     [Fact]
-    public void Constructor_OptionsAtTheirLimits_AreAccepted()
+    public void Constructor_accepts_options_at_their_limits()
     {
-        using var shortest = new InMemoryLockProvider(new InMemoryLockOptions { Ttl = LeaseOptions.MinTtl, MaxHold = LeaseOptions.MinTtl });
-        using var longest = new InMemoryLockProvider(new InMemoryLockOptions { Ttl = LeaseOptions.MaxTtl, MaxHold = TimeSpan.MaxValue });
+        using var withMinValues = new InMemoryLockProvider(new InMemoryLockOptions { Ttl = LeaseOptions.MinTtl, MaxHold = LeaseOptions.MinTtl });
+        using var withMaxValues = new InMemoryLockProvider(new InMemoryLockOptions { Ttl = LeaseOptions.MaxTtl, MaxHold = TimeSpan.MaxValue });
     }
 
     [Fact]
     public async Task Mutexes_of_different_providers_are_independent()
     {
-        using var mine = new InMemoryLockProvider();
-        using var theirs = new InMemoryLockProvider();
-        await using var lease = await mine.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        using var firstProvider = new InMemoryLockProvider();
+        using var secondProvider = new InMemoryLockProvider();
+        await using var lease = await firstProvider.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
 
-        (await theirs.Mutex("order:42").TryAcquireAsync()).ShouldNotBeNull();
+        (await secondProvider.Mutex("order:42").TryAcquireAsync()).ShouldNotBeNull();
     }
 
     [Fact]
-    public async Task Dispose_Twice_IsHarmless()
+    public async Task Provider_can_be_disposed_twice()
     {
         var locks = new InMemoryLockProvider();
 

@@ -12,8 +12,8 @@ public sealed class HoldOffTests : IDisposable
 {
     private const string HoldOffSkippedMessage = "they vote without waiting";
 
-    private static readonly TimeSpan Short = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan ShortDuration = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(5);
 
     private readonly RecordedLog _log = new(LogLevel.Warning);
 
@@ -23,16 +23,16 @@ public sealed class HoldOffTests : IDisposable
     public async Task Hold_off_is_skipped_for_servers_that_only_the_old_library_used_but_not_after_a_flush()
     {
         await using var servers = await ThreeServers.StartAsync();
-        await servers.WaitForUptimeAsync(Short);
-        await using var locks = CreateQuorum(servers, Short);
+        await servers.WaitForUptimeAsync(ShortDuration);
+        await using var locks = CreateQuorum(servers, ShortDuration);
         using var factory = new DistributedLockFactory(locks);
 
-        var first = await Task.WhenAll(Enumerable.Range(0, 20).Select(number => factory.CreateLockAsync($"first:{number}", Long)));
+        var first = await Task.WhenAll(Enumerable.Range(0, 20).Select(number => factory.CreateLockAsync($"first:{number}", LongDuration)));
 
         first.ShouldAllBe(redLock => redLock.IsAcquired);
-        await using var other = CreateQuorum(servers, Short);
+        await using var other = CreateQuorum(servers, ShortDuration);
         using var otherFactory = new DistributedLockFactory(other) { DefaultWait = TimeSpan.Zero };
-        (await otherFactory.CreateLockAsync("first:0", Long)).Status.ShouldBe(RedLockStatus.Conflicted);
+        (await otherFactory.CreateLockAsync("first:0", LongDuration)).Status.ShouldBe(RedLockStatus.Conflicted);
         await Task.WhenAll(first.Select(redLock => redLock.DisposeAsync().AsTask()));
         _log.Count(HoldOffSkippedMessage).ShouldBe(1);
 
@@ -43,26 +43,26 @@ public sealed class HoldOffTests : IDisposable
             await server.CliAsync("CONFIG", "RESETSTAT");
         }
 
-        (await factory.CreateLockAsync("second", Long)).Status.ShouldBe(RedLockStatus.NoQuorum);
-        (await otherFactory.CreateLockAsync("second", Long)).Status.ShouldBe(RedLockStatus.NoQuorum);
+        (await factory.CreateLockAsync("second", LongDuration)).Status.ShouldBe(RedLockStatus.NoQuorum);
+        (await otherFactory.CreateLockAsync("second", LongDuration)).Status.ShouldBe(RedLockStatus.NoQuorum);
     }
 
     [Fact]
     public async Task Hold_off_applies_to_recently_started_servers()
     {
         await using var servers = await ThreeServers.StartAsync();
-        await using var locks = CreateQuorum(servers, Long);
+        await using var locks = CreateQuorum(servers, LongDuration);
         using var factory = new DistributedLockFactory(locks);
 
-        (await factory.CreateLockAsync("report", Long)).Status.ShouldBe(RedLockStatus.NoQuorum);
+        (await factory.CreateLockAsync("report", LongDuration)).Status.ShouldBe(RedLockStatus.NoQuorum);
     }
 
     [Fact]
     public async Task Hold_off_applies_without_an_adapter_or_if_a_server_might_have_lost_data()
     {
         await using var servers = await ThreeServers.StartAsync();
-        await servers.WaitForUptimeAsync(Short);
-        await using (var plain = CreateQuorum(servers, Short, "plain"))
+        await servers.WaitForUptimeAsync(ShortDuration);
+        await using (var plain = CreateQuorum(servers, ShortDuration, "plain"))
             await Should.ThrowAsync<LockUnavailableException>(async () => await plain.Mutex("report").TryAcquireAsync());
 
         await servers.All[0].CliAsync("SET", "counted:token", "7");
@@ -76,9 +76,9 @@ public sealed class HoldOffTests : IDisposable
 
         async Task AssertHoldOffIsNotSkippedAsync(string prefix)
         {
-            await using var locks = CreateQuorum(servers, Short, prefix);
+            await using var locks = CreateQuorum(servers, ShortDuration, prefix);
             using var factory = new DistributedLockFactory(locks);
-            await using var redLock = await factory.CreateLockAsync("report", Long);
+            await using var redLock = await factory.CreateLockAsync("report", LongDuration);
             _log.Count(HoldOffSkippedMessage).ShouldBe(0, prefix);
         }
     }
@@ -92,8 +92,8 @@ public sealed class HoldOffTests : IDisposable
         using var old = new TestLocks();
         using var factory = new DistributedLockFactory(locks.TogetherWith(new DistributedSynchronizationProvider(old)));
 
-        await using var redLock = await factory.CreateLockAsync("red", Long);
-        await using var handle = await new DistributedSynchronizationProvider(locks, new LeaseOptions { Ttl = Long }).AcquireLockAsync("other");
+        await using var redLock = await factory.CreateLockAsync("red", LongDuration);
+        await using var handle = await new DistributedSynchronizationProvider(locks, new LeaseOptions { Ttl = LongDuration }).AcquireLockAsync("other");
 
         redLock.IsAcquired.ShouldBeTrue();
         foreach (var key in new[] { "locks:{red}", "locks:{other}" })
@@ -116,7 +116,7 @@ public sealed class HoldOffTests : IDisposable
         await locks.InitializeAsync();
         using var factory = new DistributedLockFactory(locks);
 
-        await using var redLock = await factory.CreateLockAsync("report", Long);
+        await using var redLock = await factory.CreateLockAsync("report", LongDuration);
 
         redLock.IsAcquired.ShouldBeTrue();
     }
@@ -126,7 +126,7 @@ public sealed class HoldOffTests : IDisposable
         {
             Quorum = servers.Addresses,
             RestartHoldOff = holdOff,
-            Ttl = Short,
+            Ttl = ShortDuration,
             KeyPrefix = prefix,
             OperationDeadline = TimeSpan.FromSeconds(30),
         },

@@ -7,7 +7,7 @@ namespace RedisLocking.Migration.Tests;
 [Tier.Redis]
 public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposable
 {
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(1);
 
     private readonly RedisLockProvider _locks = new(
         new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
@@ -27,7 +27,7 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
         var factory = new DistributedLockFactory(_locks);
         return RunOnEveryPoolThreadAsync(() =>
         {
-            var redLock = factory.CreateLock("busy too", Long, Long, Long);
+            var redLock = factory.CreateLock("busy too", LongDuration, LongDuration, LongDuration);
             redLock.IsAcquired.ShouldBeTrue();
             return redLock;
         });
@@ -45,7 +45,7 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
                 reader.UpgradeToWriteLock();
             using (shelf.AcquireReadLock())
             using (shelf.TryAcquireWriteLock())
-            using (factory.CreateLock("report", Long))
+            using (factory.CreateLock("report", LongDuration))
                 SynchronizationContext.Current.ShouldBeOfType<BlockedContext>();
         }).WithTestTimeout();
     }

@@ -10,7 +10,11 @@ internal sealed class ThreeServers(RedisServer[] servers) : IAsyncDisposable
 
     public string[] Addresses => [.. servers.Select(server => server.ConnectionString)];
 
-    public static async Task<ThreeServers> StartAsync() => new(await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => RedisServer.StartAsync())));
+    public static async Task<ThreeServers> StartAsync()
+    {
+        var started = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => RedisServer.StartAsync()));
+        return new ThreeServers(started);
+    }
 
     public async Task WaitForUptimeAsync(TimeSpan time)
     {

@@ -78,7 +78,8 @@ public sealed class TwoClientTests
             {
                 await (await provider.AcquireLockAsync("connected")).DisposeAsync();
                 TryAcquireSynchronously(provider, "connected");
-                ids = [.. (await server.CliAsync("CLIENT", "LIST")).Text!.Split('\n')
+                var clients = await server.CliAsync("CLIENT", "LIST");
+                ids = [.. clients.Text!.Split('\n')
                     .Where(line => line.Contains(" cmd=eval", StringComparison.Ordinal) || line.Contains(" cmd=del", StringComparison.Ordinal))
                     .Select(line => long.Parse(line.Split(' ')[0]["id=".Length..], CultureInfo.InvariantCulture))];
                 return ids.Count == 2;

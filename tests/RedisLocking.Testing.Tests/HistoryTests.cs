@@ -72,9 +72,9 @@ public sealed class HistoryTests : IAsyncDisposable
     [Fact]
     public async Task Held_lists_one_name_per_holder_in_acquisition_order()
     {
-        await using var second = await _locks.Semaphore("smtp", permits: 2).AcquireAsync(TimeSpan.Zero);
-        await using var first = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        await using var third = await _locks.Semaphore("smtp", permits: 2).AcquireAsync(TimeSpan.Zero);
+        await using var firstPermit = await _locks.Semaphore("smtp", permits: 2).AcquireAsync(TimeSpan.Zero);
+        await using var mutex = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        await using var secondPermit = await _locks.Semaphore("smtp", permits: 2).AcquireAsync(TimeSpan.Zero);
 
         _locks.Held.Select(name => name.Value).ShouldBe(["smtp", "order:42", "smtp"]);
     }

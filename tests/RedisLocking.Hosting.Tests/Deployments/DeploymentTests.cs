@@ -16,16 +16,24 @@ public sealed class DeploymentTests
     {
         var random = new Random(seed);
         await using var fleet = new Fleet(seed % 2 == 0 ? MissedRuns.RunAll : MissedRuns.RunLatest, new Random(seed));
-        var (current, previous) = (Release.Choose(random), Release.Choose(random));
+        var current = Release.Choose(random);
+        var previous = Release.Choose(random);
 
         for (var deployment = 0; deployment < Deployments; deployment++)
         {
-            (current, previous) = random.Next(4) switch
+            // Roll back, redeploy the current release, or deploy a new one.
+            var next = random.Next(4) switch
             {
-                0 => (previous, current),
-                1 => (current, previous),
-                _ => (Release.Choose(random), current),
+                0 => previous,
+                1 => current,
+                _ => Release.Choose(random),
             };
+            if (!ReferenceEquals(next, current))
+            {
+                previous = current;
+                current = next;
+            }
+
             if (random.Next(3) == 0)
                 await fleet.RecreateAsync(current, minutesDown: random.Next(12));
             else

@@ -91,7 +91,8 @@ internal sealed class Fleet : IAsyncDisposable
     private async Task StartAsync(int slot, Release release)
     {
         Ledger.OnStart(_time.GetUtcNow(), release, Up);
-        var host = _hosts[slot] = new Host(release, new SleepDetectingClock(_time));
+        var host = new Host(release, new SleepDetectingClock(_time));
+        _hosts[slot] = host;
         if (release.IsOld)
             host.Old = new OldScheduler(_locks, Name, CronSchedule.Parse(release.Cron, "UTC"), _rule, _time);
         else

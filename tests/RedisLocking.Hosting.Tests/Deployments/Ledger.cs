@@ -9,15 +9,15 @@ internal sealed class Ledger(MissedRuns rule)
     /// <summary>A host corrects the job record once a minute, so the record can contain a removed schedule for this long.</summary>
     private static readonly TimeSpan MaxRecordAge = TimeSpan.FromMinutes(2);
 
-    private readonly ConcurrentQueue<(DateTimeOffset Occurrence, Release By, bool IsComplete)> _runs = new();
+    private readonly ConcurrentQueue<(DateTimeOffset Occurrence, Release Release, bool IsComplete)> _runs = new();
     private readonly Dictionary<Release, DateTimeOffset> _lastUp = [];
     private readonly HashSet<DateTimeOffset> _due = [];
     private readonly HashSet<DateTimeOffset> _allowed = [];
     private readonly List<DateTimeOffset> _outage = [];
 
-    public void RecordRun(DateTimeOffset occurrence, Release by, bool isComplete) => _runs.Enqueue((occurrence, by, isComplete));
+    public void RecordRun(DateTimeOffset occurrence, Release release, bool isComplete) => _runs.Enqueue((occurrence, release, isComplete));
 
-    /// <summary>Records the running hosts. Call this method at each whole minute, before the hosts act.</summary>
+    /// <summary>Records the running hosts at a whole minute, before they act.</summary>
     public void OnMinute(DateTimeOffset now, IReadOnlyList<Release> up)
     {
         foreach (var release in up)
@@ -33,15 +33,19 @@ internal sealed class Ledger(MissedRuns rule)
             _allowed.Add(now);
     }
 
-    /// <summary>Records a deployment. Call this method before the host starts.</summary>
+    /// <summary>Records a deployment, before its host starts.</summary>
     public void OnStart(DateTimeOffset now, Release release, IReadOnlyList<Release> up)
     {
-        if (!release.IsOld && Latest(static _ => true) is [var only] && only == release)
+        var continuesSameRelease = !release.IsOld && Latest(static _ => true) is [var only] && only == release;
+        if (continuesSameRelease)
             _due.UnionWith(_outage.Where(release.Has).TakeLast(rule == MissedRuns.RunAll ? int.MaxValue : 1));
 
         // The last run of an old host shows that the schedule has changed.
-        if (!release.IsOld && up.All(static other => other.IsOld) && _runs.LastOrDefault() is { By.IsOld: true } last && !release.Has(last.Occurrence)
-            && !_lastUp.Any(host => !host.Key.IsOld && host.Value >= last.Occurrence))
+        var isFirstNewHost = !release.IsOld && up.All(static other => other.IsOld);
+        if (isFirstNewHost
+            && _runs.LastOrDefault() is { Release.IsOld: true } last
+            && !release.Has(last.Occurrence)
+            && !WasNewHostUpSince(last.Occurrence))
         {
             _allowed.RemoveWhere(time => time > last.Occurrence && !_due.Contains(time));
         }
@@ -54,11 +58,16 @@ internal sealed class Ledger(MissedRuns rule)
     {
         var completions = _runs.Where(run => run.IsComplete).CountBy(run => run.Occurrence).ToDictionary();
         var started = _runs.Select(run => run.Occurrence);
-        return _due.Union(started).Where(time => completions.GetValueOrDefault(time) != 1)
-            .Select(time => $"{time:HH:mm} is complete {completions.GetValueOrDefault(time)} times")
-            .Concat(_runs.DistinctBy(run => run.Occurrence).Where(run => !run.By.IsOld && !(run.By.Has(run.Occurrence) && _allowed.Contains(run.Occurrence)))
-                .Select(run => $"{run.Occurrence:HH:mm} was not due, but {run.By} ran it"));
+        var completionFaults = _due.Union(started)
+            .Where(time => completions.GetValueOrDefault(time) != 1)
+            .Select(time => $"{time:HH:mm} is complete {completions.GetValueOrDefault(time)} times");
+        var unexpectedRuns = _runs.DistinctBy(run => run.Occurrence)
+            .Where(run => !run.Release.IsOld && !(run.Release.Has(run.Occurrence) && _allowed.Contains(run.Occurrence)))
+            .Select(run => $"{run.Occurrence:HH:mm} was not due, but {run.Release} ran it");
+        return completionFaults.Concat(unexpectedRuns);
     }
+
+    private bool WasNewHostUpSince(DateTimeOffset time) => _lastUp.Any(host => !host.Key.IsOld && host.Value >= time);
 
     private Release[] Latest(Func<Release, bool> filter)
     {

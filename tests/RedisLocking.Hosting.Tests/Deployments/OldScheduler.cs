@@ -11,10 +11,15 @@ internal sealed class OldScheduler(ILockProvider locks, LockName name, CronSched
 
     public async Task RunDueAsync(Action<JobRun> work)
     {
-        while (Choose(await _records.RegisterAsync(name, default)) is { } occurrence)
+        while (true)
         {
+            var status = await _records.RegisterAsync(name, default);
+            if (ChooseOccurrence(status) is not { } occurrence)
+                return;
+
             await using var lease = await locks.Mutex(name).AcquireAsync(Timeout.InfiniteTimeSpan);
-            if (await _records.BeginAsync(JobLease.From(lease), occurrence, int.MaxValue, scheduler: null, default) is { Rejection: null } start)
+            var attempt = await _records.BeginAsync(JobLease.From(lease), occurrence, int.MaxValue, scheduler: null, default);
+            if (attempt is { Rejection: null } start)
             {
                 work(new JobRun(occurrence, start.Attempt, lease));
                 await _records.CompleteAsync(JobLease.From(lease), occurrence, default);
@@ -22,12 +27,13 @@ internal sealed class OldScheduler(ILockProvider locks, LockName name, CronSched
         }
     }
 
-    private DateTimeOffset? Choose(JobStatus status)
+    private DateTimeOffset? ChooseOccurrence(JobStatus status)
     {
         if (status.LastStarted != status.LastCompleted)
             return status.LastStarted;
 
-        var first = schedule.GetNext(status.LastStarted ?? (status.Registered < _started ? status.Registered.Value : _started));
+        var earliestStart = status.Registered < _started ? status.Registered.Value : _started;
+        var first = schedule.GetNext(status.LastStarted ?? earliestStart);
         if (first > status.Now)
             return null;
         return rule == MissedRuns.RunAll ? first : schedule.GetLatest(status.Now);

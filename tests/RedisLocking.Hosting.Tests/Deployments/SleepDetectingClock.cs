@@ -3,7 +3,7 @@ namespace RedisLocking.Hosting.Tests.Deployments;
 /// <summary>The clock of one host. It signals when the host is idle until a timer fires.</summary>
 internal sealed class SleepDetectingClock(TimeProvider time) : TimeProvider
 {
-    private volatile TaskCompletionSource _asleep = NewSignal();
+    private volatile TaskCompletionSource _asleep = CreateSignal();
 
     public override long TimestampFrequency => time.TimestampFrequency;
 
@@ -22,7 +22,7 @@ internal sealed class SleepDetectingClock(TimeProvider time) : TimeProvider
         var timer = time.CreateTimer(
             _ =>
             {
-                _asleep = NewSignal();
+                _asleep = CreateSignal();
                 callback(state);
             },
             state: null,
@@ -32,5 +32,5 @@ internal sealed class SleepDetectingClock(TimeProvider time) : TimeProvider
         return timer;
     }
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

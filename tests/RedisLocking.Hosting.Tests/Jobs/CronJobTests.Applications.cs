@@ -75,7 +75,8 @@ public sealed partial class CronJobTests
     private Task<CronServer> StartAsAsync(string application, string cron, string environment = "Production", Action<JobSchedulerOptions>? all = null) =>
         CronServer.StartAsync(_locks, _time, cron, Succeed, build: builder =>
         {
-            (builder.Environment.ApplicationName, builder.Environment.EnvironmentName) = (application, environment);
+            builder.Environment.ApplicationName = application;
+            builder.Environment.EnvironmentName = environment;
             builder.Services.Configure(all ?? (_ => { }));
         });
 }

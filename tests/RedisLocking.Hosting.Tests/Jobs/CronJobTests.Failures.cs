@@ -124,6 +124,7 @@ public sealed partial class CronJobTests
         var planner = new CronPlanner(new JobScheduler("Shop"), CronSchedule.Parse(EachMinute, "UTC"), MissedRuns.RunLatest);
         planner.MarkFinished(Midnight.AddDays(30));
 
-        planner.Next(new JobStatus(Midnight, null, 0, null, null), since: Midnight).Occurrence.ShouldBe(Midnight + Minute);
+        var emptyRecord = new JobStatus(Midnight, LastStarted: null, Attempts: 0, LastCompleted: null, LastSuccess: null);
+        planner.Next(emptyRecord, since: Midnight).Occurrence.ShouldBe(Midnight + Minute);
     }
 }

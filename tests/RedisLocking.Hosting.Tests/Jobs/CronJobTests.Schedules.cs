@@ -17,8 +17,7 @@ public sealed partial class CronJobTests
     {
         await RunUntilHalfPastAsync("1 * * * *");
 
-        await using var deployed = await CronServer.StartAsync(
-            _locks, _time, cron, Succeed, options => (options.TimeZone, options.MissedRuns) = (zone, MissedRuns.RunAll));
+        await using var deployed = await StartWithRunAllAsync(cron, zone);
 
         await UntilDueAsync(next, deployed);
         _runs.ShouldBe(["00:01 #1"]);
@@ -34,8 +33,7 @@ public sealed partial class CronJobTests
     {
         await RunUntilHalfPastAsync("1,20 * * * *");
 
-        await using var deployed = await CronServer.StartAsync(
-            _locks, _time, cron, Succeed, options => (options.TimeZone, options.MissedRuns) = (zone, MissedRuns.RunAll));
+        await using var deployed = await StartWithRunAllAsync(cron, zone);
 
         await UntilDueAsync(61, deployed);
         _runs.Skip(1).SingleOrDefault().ShouldBe(run);
@@ -191,6 +189,13 @@ public sealed partial class CronJobTests
 
         error.Message.ShouldContain("If the expression is from AWS");
     }
+
+    private Task<CronServer> StartWithRunAllAsync(string cron, string zone) =>
+        CronServer.StartAsync(_locks, _time, cron, Succeed, options =>
+        {
+            options.TimeZone = zone;
+            options.MissedRuns = MissedRuns.RunAll;
+        });
 
     /// <summary>Starts an instance that runs the 00:01 occurrence and stops, and then advances the clock to 00:30:30.</summary>
     private async Task RunUntilHalfPastAsync(string cron)

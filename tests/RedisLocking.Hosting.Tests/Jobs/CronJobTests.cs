@@ -26,7 +26,9 @@ public sealed partial class CronJobTests : IDisposable
     [Fact]
     public async Task One_of_three_instances_runs_each_occurrence_and_all_report_the_last_success()
     {
-        await using CronServer a = await StartAsync(), b = await StartAsync(), c = await StartAsync();
+        await using var a = await StartAsync();
+        await using var b = await StartAsync();
+        await using var c = await StartAsync();
         await _time.UntilArmedAsync(3);
         a.ReadMetrics().ShouldBe(["RedisLocking redislocking.job.last_success s [redislocking.job.name, report] 0"]);
 

@@ -47,11 +47,13 @@ public sealed class CronRegistrationTests
 
     [Fact]
     public async Task Startup_fails_if_a_dependency_of_a_job_is_not_registered() =>
-        (await StartAsync(services => services.AddInMemoryLocking().AddCronJob<Report>("report", "@daily"))).ShouldContain(nameof(HttpClient));
+        (await GetStartupErrorAsync(services => services.AddInMemoryLocking().AddCronJob<Report>("report", "@daily"))).ShouldContain(nameof(HttpClient));
 
     [Fact]
     public async Task Startup_fails_if_a_factory_for_a_job_dependency_needs_an_unregistered_service() =>
-        (await StartAsync(services => services.AddInMemoryLocking().AddScoped(scope => new HttpClient(scope.GetRequiredService<HttpMessageHandler>()))
+        (await GetStartupErrorAsync(services => services
+            .AddInMemoryLocking()
+            .AddScoped(scope => new HttpClient(scope.GetRequiredService<HttpMessageHandler>()))
             .AddCronJob<Report>("report", "@daily"))).ShouldContain(nameof(HttpMessageHandler));
 
     [Fact]
@@ -71,10 +73,11 @@ public sealed class CronRegistrationTests
 
     [Fact]
     public async Task Startup_fails_if_the_keyed_provider_of_a_job_is_not_registered() =>
-        (await StartAsync(services => services.AddInMemoryLocking().AddCronJob<Report>("report", "@daily", options => options.ProviderKey = "other")))
-            .ShouldContain(nameof(ILockProvider));
+        (await GetStartupErrorAsync(services => services
+            .AddInMemoryLocking()
+            .AddCronJob<Report>("report", "@daily", options => options.ProviderKey = "other"))).ShouldContain(nameof(ILockProvider));
 
-    private static async Task<string> StartAsync(Action<IServiceCollection> add)
+    private static async Task<string> GetStartupErrorAsync(Action<IServiceCollection> add)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         add(builder.Services);

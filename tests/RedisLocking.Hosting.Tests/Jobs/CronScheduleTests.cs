@@ -3,7 +3,8 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Hosting.Tests.Jobs;
 
-/// <summary>In Berlin, 02:00 becomes 03:00 on 31 March 2030, and 03:00 becomes 02:00 on 27 October 2030.</summary>
+/// <summary>Tests schedules across daylight saving transitions.</summary>
+/// <remarks>In Berlin, 02:00 becomes 03:00 on 31 March 2030, and 03:00 becomes 02:00 on 27 October 2030.</remarks>
 [Tier.Unit]
 public sealed class CronScheduleTests
 {
@@ -43,11 +44,18 @@ public sealed class CronScheduleTests
     [InlineData("@daily")]
     public void Latest_occurrence_matches_the_sequence_of_next_occurrences_across_transitions(string cron)
     {
-        foreach (var (zone, day) in new[] { (Berlin, "2030-03-29"), (Berlin, "2030-10-25"), ("America/Santiago", "2030-04-05"), ("America/Santiago", "2030-09-06"), ("Australia/Lord_Howe", "2030-04-04"), ("Australia/Lord_Howe", "2030-10-03") })
+        (string Zone, string Day)[] daysBeforeTransitions =
+        [
+            (Berlin, "2030-03-29"), (Berlin, "2030-10-25"),
+            ("America/Santiago", "2030-04-05"), ("America/Santiago", "2030-09-06"),
+            ("Australia/Lord_Howe", "2030-04-04"), ("Australia/Lord_Howe", "2030-10-03"),
+        ];
+        foreach (var (zone, day) in daysBeforeTransitions)
         {
             var schedule = CronSchedule.Parse(cron, zone);
             var latest = schedule.GetNext(Parse(day + " 00:00Z"));
-            for (var (now, end) = (latest, latest.AddDays(4)); now < end; now = now.AddSeconds(299.5))
+            var end = latest.AddDays(4);
+            for (var now = latest; now < end; now = now.AddSeconds(299.5))
             {
                 while (schedule.GetNext(latest) <= now)
                     latest = schedule.GetNext(latest);

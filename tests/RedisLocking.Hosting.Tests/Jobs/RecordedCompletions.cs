@@ -31,11 +31,11 @@ internal sealed partial class RecordedCompletions : IDisposable
     {
         while (await lines.ReadLineAsync() is { } line)
         {
-            if (Completion().Match(line) is { Success: true } written)
+            if (CompletionRegex().Match(line) is { Success: true } written)
                 _occurrences.Enqueue(long.Parse(written.Groups["occurrence"].Value, CultureInfo.InvariantCulture));
         }
     }
 
     [GeneratedRegex("""lua\] "HMSET" .* "completed" "(?<occurrence>\d+)" """, RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
-    private static partial Regex Completion();
+    private static partial Regex CompletionRegex();
 }

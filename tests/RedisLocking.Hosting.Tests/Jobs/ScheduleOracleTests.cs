@@ -12,16 +12,16 @@ public sealed class ScheduleOracleTests
     [Tier.Campaign]
     public void Occurrences_match_a_minute_by_minute_scan_in_every_time_zone()
     {
-        var changing = new List<string>();
-        foreach (var walk in ScheduleOracle.ForAllZones())
+        var zonesWithTransitions = new List<string>();
+        foreach (var oracle in ScheduleOracle.ForAllZones())
         {
-            if (walk.Changes.Count > 0)
-                changing.Add(walk.Zone.Id);
-            foreach (var plain in ScheduleOracle.Schedules)
-                Compare(walk, plain);
+            if (oracle.Changes.Count > 0)
+                zonesWithTransitions.Add(oracle.Zone.Id);
+            foreach (var reference in ScheduleOracle.Schedules)
+                Compare(oracle, reference);
         }
 
-        changing.Count.ShouldBeGreaterThan(20, "the machine needs the package tzdata");
+        zonesWithTransitions.Count.ShouldBeGreaterThan(20, "the machine needs the package tzdata");
     }
 
     /// <summary>Version 0.3.0 passes the time zone to Cronos, and must select the same occurrences as newer processes.</summary>
@@ -35,7 +35,8 @@ public sealed class ScheduleOracleTests
     public void Occurrences_match_Cronos_in_the_time_zones_that_it_handles_correctly(string zoneName)
     {
         var zone = TimeZoneInfo.FindSystemTimeZoneById(zoneName);
-        foreach (var text in ScheduleOracle.Schedules.Select(plain => plain.Expression).Concat(["@hourly", "0 1/1 * * *", "0,30 1-2 * * *", "0/30 30 1,2 * * ?"]))
+        string[] otherExpressions = ["@hourly", "0 1/1 * * *", "0,30 1-2 * * *", "0/30 30 1,2 * * ?"];
+        foreach (var text in ScheduleOracle.Schedules.Select(reference => reference.Expression).Concat(otherExpressions))
         {
             var expression = CronExpression.Parse(text, text.Split(' ').Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
             var expected = expression.GetOccurrences(ScheduleOracle.Start, ScheduleOracle.End, zone, fromInclusive: false, toInclusive: true);
@@ -44,24 +45,32 @@ public sealed class ScheduleOracleTests
         }
     }
 
-    private static void Compare(ScheduleOracle walk, ReferenceSchedule plain)
+    private static void Compare(ScheduleOracle oracle, ReferenceSchedule reference)
     {
-        var schedule = CronSchedule.Parse(plain.Expression, walk.Zone.Id);
-        var expected = walk.Find(plain);
-        var where = $"{plain.Expression} in {walk.Zone.Id}";
+        var schedule = CronSchedule.Parse(reference.Expression, oracle.Zone.Id);
+        var expected = oracle.Find(reference);
+        var where = $"{reference.Expression} in {oracle.Zone.Id}";
         FindDifference(schedule.Between(ScheduleOracle.Start, ScheduleOracle.End), expected).ShouldBeNull(where);
 
         // A host can query the schedule at any time, not only at an occurrence.
         DateTimeOffset[] sorted = [.. expected];
-        foreach (var now in walk.Changes.SelectMany(change => Enumerable.Range(-15, 31).Select(step => change.AddSeconds(step * 599.5))))
+        foreach (var now in oracle.Changes.SelectMany(change => Enumerable.Range(-15, 31).Select(step => change.AddSeconds(step * 599.5))))
         {
-            var next = Array.BinarySearch(sorted, now) is var index && index >= 0 ? index + 1 : ~index;
-            if (next > 0 && next < sorted.Length && (schedule.GetLatest(now), schedule.GetNext(now)) is var found && found != (sorted[next - 1], sorted[next]))
+            var index = Array.BinarySearch(sorted, now);
+            var next = index >= 0 ? index + 1 : ~index;
+            if (next == 0 || next == sorted.Length)
+                continue;
+
+            var found = (schedule.GetLatest(now), schedule.GetNext(now));
+            if (found != (sorted[next - 1], sorted[next]))
                 Assert.Fail($"{where} at {now:O} is between {found}, and not between {(sorted[next - 1], sorted[next])}.");
         }
     }
 
-    private static string? FindDifference(IEnumerable<DateTimeOffset> found, IEnumerable<DateTimeOffset> expected) => found.Append(DateTimeOffset.MaxValue)
-        .Zip(expected.Append(DateTimeOffset.MaxValue)).Where(pair => pair.First != pair.Second)
-        .Select(pair => $"{pair.First:u} for {pair.Second:u}").FirstOrDefault();
+    private static string? FindDifference(IEnumerable<DateTimeOffset> found, IEnumerable<DateTimeOffset> expected) =>
+        found.Append(DateTimeOffset.MaxValue)
+            .Zip(expected.Append(DateTimeOffset.MaxValue))
+            .Where(pair => pair.First != pair.Second)
+            .Select(pair => $"{pair.First:u} for {pair.Second:u}")
+            .FirstOrDefault();
 }

@@ -13,8 +13,8 @@ public sealed class ThreeServersTests
     private readonly Lock _gate = new();
 
     // The faults by occurrence number. The process that runs 90 is killed, and the one that takes over is paused.
-    private readonly List<(long Number, Fault Fault)> _faults = [(20, Fault.Kill), (50, Fault.Stop),
-        (90, Fault.Kill), (90, Fault.Stop), (150, Fault.Stop), (180, Fault.Kill)];
+    private readonly List<(long Number, Fault Fault)> _faults =
+        [(20, Fault.Kill), (50, Fault.Stop), (90, Fault.Kill), (90, Fault.Stop), (150, Fault.Stop), (180, Fault.Kill)];
     private readonly List<long> _runs = [];
 
     private enum Fault
@@ -81,7 +81,8 @@ public sealed class ThreeServersTests
         {
             while (true)
             {
-                var number = long.Parse((await worker.NextLineAsync().WaitAsync(end))["running ".Length..], CultureInfo.InvariantCulture) - first;
+                var line = await worker.NextLineAsync().WaitAsync(end);
+                var number = long.Parse(line["running ".Length..], CultureInfo.InvariantCulture) - first;
                 var (fault, runs) = OnRun(number);
                 if (fault == Fault.Kill)
                     return;

@@ -44,7 +44,7 @@ public sealed class AddInMemoryLockingTests
     [Fact]
     public void AddInMemoryLocking_replaces_a_previously_registered_provider()
     {
-        _services.AddSingleton<ILockProvider>(_ => throw new InvalidOperationException("The application's provider was made."));
+        _services.AddSingleton<ILockProvider>(_ => throw new InvalidOperationException("The application's provider was created."));
 
         using var provider = _services.AddInMemoryLocking().BuildServiceProvider();
 

@@ -45,8 +45,8 @@ public sealed class DevelopmentHelpTests : IDisposable
     [Fact]
     public async Task Opposite_orders_are_also_reported_for_AllOf_and_outer_locks()
     {
-        await _locks.AllOf("a", "b").RunAsync(Wait, (_, _) => _locks.Mutex("between").RunAsync(Wait, (_, _) => _locks.Mutex("c").RunAsync(Wait, Nothing)));
-        await _locks.Mutex("c").RunAsync(Wait, (_, _) => _locks.AllOf("x", "b").RunAsync(Wait, Nothing));
+        await _locks.AllOf("a", "b").RunAsync(Wait, (_, _) => _locks.Mutex("between").RunAsync(Wait, (_, _) => _locks.Mutex("c").RunAsync(Wait, DoNothing)));
+        await _locks.Mutex("c").RunAsync(Wait, (_, _) => _locks.AllOf("x", "b").RunAsync(Wait, DoNothing));
 
         _warnings.Lines.ShouldHaveSingleItem().ShouldContain("locks 'c' and 'b'");
     }
@@ -56,9 +56,9 @@ public sealed class DevelopmentHelpTests : IDisposable
     {
         await OrderThenStockAsync();
         await OrderThenStockAsync();
-        await _locks.Mutex("stock:7").RunAsync(Wait, (_, _) => _locks.Mutex("order:42").RunAsync(Nothing));
-        await _locks.Mutex("order:42").RunAsync(Wait, Nothing);
-        await _locks.Mutex("stock:7").RunAsync(Wait, Nothing);
+        await _locks.Mutex("stock:7").RunAsync(Wait, (_, _) => _locks.Mutex("order:42").RunAsync(DoNothing));
+        await _locks.Mutex("order:42").RunAsync(Wait, DoNothing);
+        await _locks.Mutex("stock:7").RunAsync(Wait, DoNothing);
 
         _warnings.Lines.ShouldBeEmpty();
     }
@@ -68,7 +68,7 @@ public sealed class DevelopmentHelpTests : IDisposable
     {
         for (var number = 0; number < 3000; number++)
             await _locks.Mutex("outer")
-                .RunAsync(Wait, (_, _) => _locks.Mutex("inner:" + number.ToString(CultureInfo.InvariantCulture)).RunAsync(Wait, Nothing));
+                .RunAsync(Wait, (_, _) => _locks.Mutex("inner:" + number.ToString(CultureInfo.InvariantCulture)).RunAsync(Wait, DoNothing));
 
         await OrderThenStockAsync();
         await StockThenOrderAsync();
@@ -81,16 +81,16 @@ public sealed class DevelopmentHelpTests : IDisposable
     {
         using var locks = new InMemoryLockProvider(options: null, timeProvider: null, _warnings);
 
-        await locks.Mutex("a").RunAsync(Wait, (_, _) => locks.Mutex("b").RunAsync(Wait, Nothing));
-        await locks.Mutex("b").RunAsync(Wait, (_, _) => locks.Mutex("a").RunAsync(Wait, Nothing));
+        await locks.Mutex("a").RunAsync(Wait, (_, _) => locks.Mutex("b").RunAsync(Wait, DoNothing));
+        await locks.Mutex("b").RunAsync(Wait, (_, _) => locks.Mutex("a").RunAsync(Wait, DoNothing));
         var exception = await Should.ThrowAsync<LockHeldByFlowException>(
-            () => locks.Mutex("a").RunAsync((_, _) => locks.Mutex("a").RunAsync(Nothing)).WithTestTimeout());
+            () => locks.Mutex("a").RunAsync((_, _) => locks.Mutex("a").RunAsync(DoNothing)).WithTestTimeout());
 
         exception.Message.ShouldBe("Lock 'a' is already held by this async flow, which would wait for itself.");
         _warnings.Lines.ShouldBeEmpty();
     }
 
-    private static Task Nothing(ILockLease lease, CancellationToken cancellationToken) => Task.CompletedTask;
+    private static Task DoNothing(ILockLease lease, CancellationToken cancellationToken) => Task.CompletedTask;
 
     private async Task ShipAsync(Func<Task> then) => await _locks.Mutex("order:42").RunAsync((_, _) => then());
 
@@ -100,7 +100,7 @@ public sealed class DevelopmentHelpTests : IDisposable
         await using var lease = await _locks.Mutex("order:42").AcquireAsync(Wait);
     }
 
-    private async Task OrderThenStockAsync() => await _locks.Mutex("order:42").RunAsync(Wait, (_, _) => _locks.Mutex("stock:7").RunAsync(Wait, Nothing));
+    private async Task OrderThenStockAsync() => await _locks.Mutex("order:42").RunAsync(Wait, (_, _) => _locks.Mutex("stock:7").RunAsync(Wait, DoNothing));
 
-    private async Task StockThenOrderAsync() => await _locks.Mutex("stock:7").RunAsync(Wait, (_, _) => _locks.Mutex("order:42").RunAsync(Wait, Nothing));
+    private async Task StockThenOrderAsync() => await _locks.Mutex("stock:7").RunAsync(Wait, (_, _) => _locks.Mutex("order:42").RunAsync(Wait, DoNothing));
 }

@@ -7,7 +7,7 @@ namespace RedisLocking.InMemory.Tests.Development;
 [Tier.Unit]
 public sealed class FlowRuleTests : IDisposable
 {
-    private const string Site = @"\S+ \(.*FlowRuleTests\.cs:\d+\)";
+    private const string CallSitePattern = @"\S+ \(.*FlowRuleTests\.cs:\d+\)";
 
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(1);
 
@@ -18,21 +18,21 @@ public sealed class FlowRuleTests : IDisposable
     [Fact]
     public async Task In_development_a_second_request_waits_and_is_logged_with_both_locations()
     {
-        using var locks = Open(new() { DevelopmentHelp = true });
+        using var locks = CreateProvider(new() { DevelopmentHelp = true });
         var first = await locks.Mutex("a").AcquireAsync(Wait);
         (await locks.Mutex("a").TryAcquireAsync()).ShouldBeNull();
 
         var second = locks.Mutex("a").AcquireAsync(Wait).AsTask();
         await first.DisposeAsync();
 
-        await using var granted = await second.WithTestTimeout();
-        _warnings.Lines.ShouldHaveSingleItem().ShouldMatch($"requests lock 'a' again at {Site}, .* acquired at {Site}");
+        await using var lease = await second.WithTestTimeout();
+        _warnings.Lines.ShouldHaveSingleItem().ShouldMatch($"requests lock 'a' again at {CallSitePattern}, .* acquired at {CallSitePattern}");
     }
 
     [Fact]
     public async Task ShareHeld_under_a_lease_from_AcquireAsync_logs_why_it_is_not_shared()
     {
-        using var locks = Open(new());
+        using var locks = CreateProvider(new());
         await using var outer = await locks.Mutex("a").AcquireAsync(Wait);
 
         (await locks.Mutex("a", new() { ShareHeld = true }).TryAcquireAsync()).ShouldBeNull();
@@ -43,23 +43,23 @@ public sealed class FlowRuleTests : IDisposable
     [Fact]
     public async Task In_development_a_rejected_second_request_reports_both_locations()
     {
-        using var locks = Open(new() { DevelopmentHelp = true, Deadlocks = { Recursion = LockRuleAction.Refuse } });
+        using var locks = CreateProvider(new() { DevelopmentHelp = true, Deadlocks = { Recursion = LockRuleAction.Refuse } });
         await using var first = await locks.Mutex("a").AcquireAsync(Wait);
 
         var exception = await Should.ThrowAsync<LockHeldByFlowException>(async () => await locks.Mutex("a").AcquireAsync(Wait));
 
-        exception.Message.ShouldMatch($"It was acquired at {Site} and requested again at {Site}");
+        exception.Message.ShouldMatch($"It was acquired at {CallSitePattern} and requested again at {CallSitePattern}");
     }
 
     [Fact]
     public async Task Out_of_order_request_can_be_logged_and_allowed()
     {
-        using var locks = Open(new() { Deadlocks = { Detect = false, OutOfOrder = LockRuleAction.Log } });
+        using var locks = CreateProvider(new() { Deadlocks = { Detect = false, OutOfOrder = LockRuleAction.Log } });
 
         await using var foo = await locks.Mutex("Foo").AcquireAsync(Wait);
         await using var bar = await locks.Mutex("Bar").AcquireAsync(Wait);
 
-        _warnings.Lines.ShouldHaveSingleItem().ShouldMatch($"requests lock 'Bar' after 'Foo' at {Site}");
+        _warnings.Lines.ShouldHaveSingleItem().ShouldMatch($"requests lock 'Bar' after 'Foo' at {CallSitePattern}");
     }
 
     [Fact]
@@ -71,8 +71,8 @@ public sealed class FlowRuleTests : IDisposable
         GetError(new() { Order = ["a", "a"] }).ShouldContain("Deadlocks.Order");
         GetError(new() { OutOfOrder = (LockRuleAction)7 }).ShouldContain("Deadlocks.OutOfOrder is 7; it must be Allow, Log or Refuse");
 
-        string GetError(DeadlockOptions options) => Should.Throw<ArgumentException>(() => Open(new() { Deadlocks = options })).Message;
+        string GetError(DeadlockOptions options) => Should.Throw<ArgumentException>(() => CreateProvider(new() { Deadlocks = options })).Message;
     }
 
-    private InMemoryLockProvider Open(InMemoryLockOptions options) => new(options, timeProvider: null, _warnings);
+    private InMemoryLockProvider CreateProvider(InMemoryLockOptions options) => new(options, timeProvider: null, _warnings);
 }

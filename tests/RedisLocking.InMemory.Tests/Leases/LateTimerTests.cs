@@ -7,19 +7,19 @@ namespace RedisLocking.InMemory.Tests.Leases;
 [Tier.Unit]
 public sealed class LateTimerTests : IDisposable
 {
-    private static readonly LeaseOptions FiveSeconds = new() { MaxHold = TimeSpan.FromSeconds(5) };
+    private static readonly LeaseOptions FiveSecondMaxHold = new() { MaxHold = TimeSpan.FromSeconds(5) };
 
     private readonly FakeTimeProvider _time = new();
     private readonly InMemoryLockProvider _locks;
 
-    public LateTimerTests() => _locks = new InMemoryLockProvider(timeProvider: new WithoutTimers(_time));
+    public LateTimerTests() => _locks = new InMemoryLockProvider(timeProvider: new TimerlessTimeProvider(_time));
 
     public void Dispose() => _locks.Dispose();
 
     [Fact]
-    public async Task ReleaseAsync_AfterMaxHold_IsFalseAndFreesTheLock()
+    public async Task ReleaseAsync_after_MaxHold_returns_false_and_releases_the_lock()
     {
-        var lease = await _locks.Mutex("order:42", FiveSeconds).AcquireAsync(TimeSpan.Zero);
+        var lease = await _locks.Mutex("order:42", FiveSecondMaxHold).AcquireAsync(TimeSpan.Zero);
         _time.Advance(TimeSpan.FromSeconds(5));
 
         (await lease.ReleaseAsync()).ShouldBeFalse();
@@ -28,9 +28,9 @@ public sealed class LateTimerTests : IDisposable
     }
 
     [Fact]
-    public async Task ThrowIfLost_AfterMaxHold_ThrowsAndPassesTheLockOn()
+    public async Task ThrowIfLost_after_MaxHold_throws_and_hands_off_the_lock()
     {
-        var lease = await _locks.Mutex("order:42", FiveSeconds).AcquireAsync(TimeSpan.Zero);
+        var lease = await _locks.Mutex("order:42", FiveSecondMaxHold).AcquireAsync(TimeSpan.Zero);
         var waiting = _locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan);
         _time.Advance(TimeSpan.FromSeconds(5));
 
@@ -39,7 +39,7 @@ public sealed class LateTimerTests : IDisposable
         (await waiting.WithTestTimeout()).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
-    private sealed class WithoutTimers(TimeProvider clock) : TimeProvider
+    private sealed class TimerlessTimeProvider(TimeProvider clock) : TimeProvider
     {
         public override long TimestampFrequency => clock.TimestampFrequency;
 
@@ -47,10 +47,10 @@ public sealed class LateTimerTests : IDisposable
 
         public override DateTimeOffset GetUtcNow() => clock.GetUtcNow();
 
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => new Never();
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => new InertTimer();
     }
 
-    private sealed class Never : ITimer
+    private sealed class InertTimer : ITimer
     {
         public bool Change(TimeSpan dueTime, TimeSpan period) => true;
 

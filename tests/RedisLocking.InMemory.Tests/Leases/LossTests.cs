@@ -22,7 +22,7 @@ public sealed class LossTests : IDisposable
         for (var index = 0; index < leases; index++)
         {
             var lease = await _locks.Mutex($"{index}").AcquireAsync(TimeSpan.Zero);
-            lease.Lost.Register(index == 0 ? () => throw new InvalidOperationException("of a test") : _unblock.Wait);
+            lease.Lost.Register(index == 0 ? () => throw new InvalidOperationException("Test failure.") : _unblock.Wait);
             lost.Add(lease.Lost);
         }
 

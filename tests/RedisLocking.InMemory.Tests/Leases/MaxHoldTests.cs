@@ -49,7 +49,7 @@ public sealed class MaxHoldTests : IDisposable
     }
 
     [Fact]
-    public async Task ReleaseAsync_AfterMaxHold_IsFalse()
+    public async Task ReleaseAsync_returns_false_after_MaxHold()
     {
         var lease = await AcquireAsync();
         _time.Advance(MaxHold);

@@ -76,7 +76,7 @@ public sealed class HandOffTests : IDisposable
     }
 
     [Fact]
-    public async Task A_lock_that_was_handed_over_and_released_leaves_no_timer_behind()
+    public async Task A_lock_that_was_handed_off_and_released_leaves_no_timer_behind()
     {
         var mutex = _locks.Mutex("order:42", new LeaseOptions { MaxHold = TimeSpan.FromMinutes(1) });
         var holder = await mutex.AcquireAsync(TimeSpan.Zero);

@@ -19,15 +19,15 @@ internal sealed class ProgramRun : IDisposable
     private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(1);
 
     // RedLock.net extends a lock after half of the expiry, and the other libraries after a third.
-    private static readonly TimeSpan UntilNextRenewal = AppInstance.Expiry * 0.8;
-    private static readonly TimeSpan UntilAfterExpiry = AppInstance.Expiry * 1.3;
+    private static readonly TimeSpan NextRenewalDelay = AppInstance.Expiry * 0.8;
+    private static readonly TimeSpan PastExpiryDelay = AppInstance.Expiry * 1.3;
 
     private readonly LockProgram _program;
     private readonly IConnectionMultiplexer _connection;
     private readonly bool _usesAdapter;
     private readonly AppInstance[] _instances;
     private readonly List<Observation> _observations = [];
-    private string _name = NewLockName();
+    private string _name = CreateLockName();
     private IAsyncDisposable? _handle;
     private int _holderInstance;
     private int _stepIndex;
@@ -58,7 +58,7 @@ internal sealed class ProgramRun : IDisposable
             instance.Dispose();
     }
 
-    private static string NewLockName() => Guid.NewGuid().ToString("N");
+    private static string CreateLockName() => Guid.NewGuid().ToString("N");
 
     private static string GetStatus(IAsyncDisposable? handle) => handle switch
     {
@@ -83,7 +83,7 @@ internal sealed class ProgramRun : IDisposable
             Operation.WaitForRelease => WaitForReleaseAsync(step.Instance),
             Operation.WaitUntilTimeout => WaitUntilTimeoutAsync(step),
             Operation.CancelWait => CancelWaitAsync(step.Instance),
-            Operation.HoldBeyondExpiry => ObserveAfterAsync(UntilAfterExpiry),
+            Operation.HoldBeyondExpiry => ObserveAfterAsync(PastExpiryDelay),
             Operation.DropHandle => DropHandleAsync(),
             Operation.DeleteKey => DeleteKeyAsync(),
             Operation.DeleteKeyAndAcquireElsewhere => DeleteKeyAndAcquireElsewhereAsync(),
@@ -163,19 +163,19 @@ internal sealed class ProgramRun : IDisposable
         await ProbeAsync("the lock after the garbage collection", OtherInstance, TimeSpan.FromMilliseconds(300));
 
         GC.Collect();
-        await Task.Delay(UntilAfterExpiry);
+        await Task.Delay(PastExpiryDelay);
         await ProbeAsync("the lock after the expiry", OtherInstance);
 
         // A dropped IRedLock keeps its lock. The adapter stops renewing it when the run ends, but RedLock.net would continue.
         if (dropped.Target is IRedLock redLock)
             await redLock.DisposeAsync();
-        _name = NewLockName();
+        _name = CreateLockName();
     }
 
     private async Task DeleteKeyAsync()
     {
         await DeleteKeysAsync();
-        await ObserveAfterAsync(UntilNextRenewal);
+        await ObserveAfterAsync(NextRenewalDelay);
         await ReleaseIfLostAsync();
     }
 
@@ -189,11 +189,11 @@ internal sealed class ProgramRun : IDisposable
             competitor = await OtherInstance.TryAcquireAsync(_name, TimeSpan.Zero);
         }
 
-        await ObserveAfterAsync(UntilNextRenewal);
+        await ObserveAfterAsync(NextRenewalDelay);
         Record("the competitor", GetStatus(competitor));
 
         await competitor.DisposeAsync();
-        await ObserveAfterAsync(UntilNextRenewal);
+        await ObserveAfterAsync(NextRenewalDelay);
         await ReleaseIfLostAsync();
     }
 
@@ -207,7 +207,7 @@ internal sealed class ProgramRun : IDisposable
         await ProbeAsync(LockAfterLateDisposal, OtherInstance);
 
         _instances[_holderInstance] = StartInstance();
-        _name = NewLockName();
+        _name = CreateLockName();
     }
 
     private async Task ObserveAfterAsync(TimeSpan delay)

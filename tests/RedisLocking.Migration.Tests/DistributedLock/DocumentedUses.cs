@@ -72,7 +72,11 @@ internal sealed class DocumentedUses(
         await using (await @lock.AcquireWriteLockAsync())
         {
             if (!_cache.TryGetValue(key, out var cached))
-                _cache[key] = cached = create(key);
+            {
+                cached = create(key);
+                _cache[key] = cached;
+            }
+
             return cached;
         }
     }

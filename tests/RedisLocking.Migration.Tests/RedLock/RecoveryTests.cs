@@ -14,7 +14,7 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
     private const int LockReacquiredEvent = 71;
 
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan UntilNextAttempt = Expiry / 2;
+    private static readonly TimeSpan NextAttemptDelay = Expiry / 2;
 
     private readonly RecordedLog _log = new(LogLevel.Warning);
     private readonly string _name = Guid.NewGuid().ToString("N");
@@ -32,10 +32,10 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
         var lockId = redLock.LockId;
 
         await server.KillAsync();
-        await UntilStatusAsync(redLock, RedLockStatus.NoQuorum);
+        await WaitForStatusAsync(redLock, RedLockStatus.NoQuorum);
         await server.RestartAsync();
 
-        await UntilReacquiredAsync(redLock);
+        await WaitForReacquisitionAsync(redLock);
         redLock.LockId.ShouldBe(lockId);
         (await locks.Administration.FindAsync(_name)).ShouldNotBeNull();
         await redLock.DisposeAsync();
@@ -60,7 +60,7 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
         }
 
         await lease.Lost.WaitForCancellationAsync();
-        await UntilReacquiredAsync(redLock);
+        await WaitForReacquisitionAsync(redLock);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
 
         await redis.Server.CliAsync("DEL", Key, $"redlock:{_name}");
 
-        await UntilReacquiredAsync(redLock);
+        await WaitForReacquisitionAsync(redLock);
         (await redis.Server.CliAsync("EXISTS", Key, $"redlock:{_name}")).Number.ShouldBe(2);
     }
 
@@ -83,7 +83,7 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
         await using var locks = CreateProvider(maxHold: Expiry);
         await using var redLock = await AcquireAsync(locks);
 
-        await UntilStatusAsync(redLock, RedLockStatus.Expired);
+        await WaitForStatusAsync(redLock, RedLockStatus.Expired);
 
         await ShouldStayFreeAsync(locks);
         redLock.Status.ShouldBe(RedLockStatus.Expired);
@@ -101,7 +101,7 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
 
         await locks.Administration.ForceReleaseAsync(_name);
 
-        await UntilStatusAsync(redLock, RedLockStatus.Expired);
+        await WaitForStatusAsync(redLock, RedLockStatus.Expired);
         await ShouldStayFreeAsync(locks);
     }
 
@@ -112,7 +112,7 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
         var redLock = await AcquireAsync(locks);
         var competingLeaseId = redLock.LockId + "0";
         await redis.Server.CliAsync("SET", Key, competingLeaseId, "PX", "300000");
-        await UntilStatusAsync(redLock, RedLockStatus.Conflicted);
+        await WaitForStatusAsync(redLock, RedLockStatus.Conflicted);
         redLock.InstanceSummary.Conflicted.ShouldBe(1);
 
         await redLock.DisposeAsync();
@@ -122,12 +122,18 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
         redLock.Status.ShouldBe(RedLockStatus.Unlocked);
     }
 
-    private static Task UntilStatusAsync(IRedLock redLock, RedLockStatus status) =>
+    private static Task WaitForStatusAsync(IRedLock redLock, RedLockStatus status) =>
         Eventually.BecomesTrueAsync(() => redLock.Status == status, $"the status was {status}");
 
     // The lock name is also the key prefix, so that each test has its own notification channel on the shared server.
     private RedisLockProvider CreateProvider(TimeSpan? maxHold = null) => new(
-        new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = _name, OperationDeadline = TestTimeouts.ServerCall, MaxHold = maxHold },
+        new RedisLockOptions
+        {
+            ConnectionString = redis.Server.ConnectionString,
+            KeyPrefix = _name,
+            OperationDeadline = TestTimeouts.ServerCall,
+            MaxHold = maxHold,
+        },
         loggerFactory: _log);
 
     private async Task<IRedLock> AcquireAsync(ILockProvider locks, TimeSpan? expiry = null)
@@ -138,12 +144,12 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
         return redLock;
     }
 
-    private Task UntilReacquiredAsync(IRedLock redLock) =>
+    private Task WaitForReacquisitionAsync(IRedLock redLock) =>
         Eventually.BecomesTrueAsync(() => _log.CountEvent(LockReacquiredEvent) > 0 && redLock.IsAcquired, "the lock was reacquired");
 
     private async Task ShouldStayFreeAsync(RedisLockProvider locks)
     {
-        await Task.Delay(UntilNextAttempt);
+        await Task.Delay(NextAttemptDelay);
         (await locks.Administration.FindAsync(_name)).ShouldBeNull();
         _log.CountEvent(LockReacquiredEvent).ShouldBe(0);
     }

@@ -22,17 +22,29 @@ public sealed class BlockedPoolTests
         (await worker.NextLineAsync()).ShouldBe("blocked");
         var expired = await Task.WhenAll(WaitForExpiryAsync(server, "mutex"), WaitForExpiryAsync(server, "redlock:redlock")).WithTestTimeout();
         Dictionary<string, long> lost = [];
-        while (lost.Count < 5 && (await worker.NextLineAsync()).Split(' ') is ["lost", var name, var at])
-            lost[name] = long.Parse(at, CultureInfo.InvariantCulture);
-        lost.Keys.ShouldBe(["mutex", "reader", "writer", "permit", "redlock"], ignoreOrder: true);
+        string[] leaseNames = ["mutex", "reader", "writer", "permit", "redlock"];
+        while (lost.Count < leaseNames.Length)
+        {
+            var line = await worker.NextLineAsync();
+            if (line.Split(' ') is not ["lost", var name, var timestamp])
+                break;
+
+            lost[name] = long.Parse(timestamp, CultureInfo.InvariantCulture);
+        }
+        lost.Keys.ShouldBe(leaseNames, ignoreOrder: true);
         lost["mutex"].ShouldBeLessThan(expired[0]);
         lost["redlock"].ShouldBeLessThan(expired[1]);
     }
 
     private static async Task<long> WaitForExpiryAsync(RedisServer server, string key)
     {
-        while ((await server.CliAsync("PTTL", key)).Number is > 0 and var left)
-            await Task.Delay(TimeSpan.FromMilliseconds(left));
-        return TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            var ttl = await server.CliAsync("PTTL", key);
+            if (ttl.Number <= 0)
+                return TimeProvider.System.GetTimestamp();
+
+            await Task.Delay(TimeSpan.FromMilliseconds(ttl.Number));
+        }
     }
 }

@@ -25,8 +25,8 @@ public sealed class LockOrderTests : IDisposable
     public async Task AllOf_holds_no_other_lock_while_it_waits_for_its_first_lock()
     {
         var newInstanceLease = await _inner.Mutex("a").AcquireAsync(TimeSpan.Zero);
-        var joint = _both.AllOf(_both.Mutex("d"), _both.Mutex("a")).AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
-        await Eventually.BecomesTrueAsync(() => _inner.History.Any(lockEvent => lockEvent.Kind == LockEventKind.Refused), "the joint lock found 'a' held");
+        var acquiringAll = _both.AllOf(_both.Mutex("d"), _both.Mutex("a")).AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
+        await Eventually.BecomesTrueAsync(() => _inner.History.Any(lockEvent => lockEvent.Kind == LockEventKind.Refused), "AllOf found 'a' held");
         var thirdInstanceLease = await _both.Mutex("c").AcquireAsync(TimeSpan.Zero);
         var newInstanceWait = _inner.Mutex("c").AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
 
@@ -36,7 +36,7 @@ public sealed class LockOrderTests : IDisposable
         await thirdInstanceLease.DisposeAsync();
         await (await newInstanceWait.WithTestTimeout()).DisposeAsync();
         await newInstanceLease.DisposeAsync();
-        await using var lease = await joint.WithTestTimeout();
+        await using var lease = await acquiringAll.WithTestTimeout();
         lease.Parts.Select(part => part.Name.Value).ShouldBe(["d", "a"]);
         _old.Held.Count.ShouldBe(2);
     }

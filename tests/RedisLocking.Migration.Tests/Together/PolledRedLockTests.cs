@@ -169,7 +169,13 @@ public sealed class PolledRedLockTests : IDisposable
             string resource, TimeSpan expiryTime, TimeSpan waitTime, TimeSpan retryTime, CancellationToken? cancellationToken = null) =>
             Task.FromResult<IRedLock>(this);
 
-        public void Dispose() => Status = FailsToRelease ? throw new IOException("no connection") : RedLockStatus.Unlocked;
+        public void Dispose()
+        {
+            if (FailsToRelease)
+                throw new IOException("no connection");
+
+            Status = RedLockStatus.Unlocked;
+        }
 
         public ValueTask DisposeAsync()
         {

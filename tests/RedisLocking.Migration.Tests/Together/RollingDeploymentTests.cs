@@ -16,8 +16,8 @@ public sealed class RollingDeploymentTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var server in _started)
-            await server.DisposeAsync();
+        foreach (var instance in _started)
+            await instance.DisposeAsync();
     }
 
     [Fact]
@@ -25,19 +25,19 @@ public sealed class RollingDeploymentTests : IAsyncDisposable
     public async Task Rolling_migration_causes_no_second_holder_deadlock_or_leaked_lock()
     {
         await using var redis = await RedisServer.StartAsync();
-        var servers = await Task.WhenAll(Enumerable.Range(0, InstanceCount).Select(_ => StartAsync(redis, Deployment.Old)));
+        var instances = await Task.WhenAll(Enumerable.Range(0, InstanceCount).Select(_ => StartAsync(redis, Deployment.Old)));
 
         foreach (var next in new[] { Deployment.Both, Deployment.New, Deployment.Both, Deployment.Old })
         {
             for (var index = 0; index < InstanceCount; index++)
             {
-                await StopAsync(servers[index]);
-                servers[index] = await StartAsync(redis, next);
-                (await Task.WhenAll(servers.Select(TryRunRoundsAsync))).ShouldAllBe(works => works);
+                await StopAsync(instances[index]);
+                instances[index] = await StartAsync(redis, next);
+                (await Task.WhenAll(instances.Select(TryRunRoundsAsync))).ShouldAllBe(succeeded => succeeded);
             }
         }
 
-        await Task.WhenAll(servers.Select(StopAsync));
+        await Task.WhenAll(instances.Select(StopAsync));
         await AssertNothingIsLockedAsync(redis);
     }
 
@@ -49,35 +49,35 @@ public sealed class RollingDeploymentTests : IAsyncDisposable
         var old = await StartAsync(redis, Deployment.Old);
         var next = await StartAsync(redis, Deployment.New);
 
-        await Eventually.BecomesTrueAsync(async () => !await TryRunRoundsAsync(old) || !await TryRunRoundsAsync(next), "a server found a second holder");
+        await Eventually.BecomesTrueAsync(async () => !await TryRunRoundsAsync(old) || !await TryRunRoundsAsync(next), "an instance found a second holder");
     }
 
     private async Task<WorkerProcess> StartAsync(RedisServer redis, Deployment deployment)
     {
-        var server = await WorkerProcess.StartAsync(redis, "migrate", deployment.ToString());
-        _started.Add(server);
-        return server;
+        var instance = await WorkerProcess.StartAsync(redis, "migrate", deployment.ToString());
+        _started.Add(instance);
+        return instance;
     }
 
     /// <summary>Waits until the process has completed more rounds of locking. Returns false if it has failed.</summary>
-    private static async Task<bool> TryRunRoundsAsync(WorkerProcess server)
+    private static async Task<bool> TryRunRoundsAsync(WorkerProcess instance)
     {
         try
         {
-            await server.SendAsync("work");
+            await instance.SendAsync("work");
         }
         catch (IOException)
         {
             return false; // The process has exited.
         }
 
-        return await server.NextLineOrEndAsync() == "worked";
+        return await instance.NextLineOrEndAsync() == "worked";
     }
 
-    private static async Task StopAsync(WorkerProcess server)
+    private static async Task StopAsync(WorkerProcess instance)
     {
-        await server.SendAsync("end");
-        (await server.NextLineAsync()).ShouldBe("ended");
+        await instance.SendAsync("end");
+        (await instance.NextLineAsync()).ShouldBe("ended");
     }
 
     private static async Task AssertNothingIsLockedAsync(RedisServer redis)

@@ -64,7 +64,7 @@ public sealed class SharedFlowTests : IDisposable
     }
 
     [Fact]
-    public void AllOf_rejects_a_joint_lock_of_another_provider() =>
+    public void AllOf_rejects_a_multi_lock_of_another_provider() =>
         Should.Throw<ArgumentException>(() => _memory.AllOf(_memory.Mutex("a"), _both.AllOf("b", "c")))
             .Message.ShouldStartWith("Lock 'b' belongs to another provider");
 }

@@ -9,7 +9,7 @@ public sealed class AddTestLockingTests
     private readonly ServiceCollection _services = [];
 
     [Fact]
-    public void AddTestLocking_AfterAddRedisLocking_IsTheOnlyProvider()
+    public void AddTestLocking_replaces_the_provider_of_AddRedisLocking()
     {
         _services.AddRedisLocking("no-redis.invalid:6379").AddTestLocking();
         using var provider = _services.BuildServiceProvider(validateScopes: true);

@@ -26,7 +26,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
         await held.DetachAsync();
         (await detached.ReleaseAsync()).ShouldBeTrue();
 
-        Kinds().ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Attached, LockEventKind.Detached, LockEventKind.Released]);
+        GetEventKinds().ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Attached, LockEventKind.Detached, LockEventKind.Released]);
         _locks.History.Skip(1).ShouldAllBe(lockEvent => lockEvent.Token == detached.FencingToken);
         _locks.Held.ShouldBeEmpty();
     }
@@ -41,7 +41,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
         (await detached.RenewAsync()).ShouldBeFalse();
         (await detached.CheckAsync()).ShouldBeNull();
 
-        Kinds().ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Lost]);
+        GetEventKinds().ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Lost]);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
 
         Should.Throw<LockLostException>(held.ThrowIfLost).Message.ShouldContain("the test revoked it");
         (await detached.CheckAsync()).ShouldBeNull();
-        Kinds().ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Attached, LockEventKind.Lost]);
+        GetEventKinds().ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Attached, LockEventKind.Lost]);
         _locks.Held.ShouldBeEmpty();
         await using var next = await _locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero);
     }
@@ -93,7 +93,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
         _locks.Lose();
 
         (await detached.RenewAsync()).ShouldBeFalse();
-        Kinds().ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Lost]);
+        GetEventKinds().ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Lost]);
     }
 
     [Fact]
@@ -123,8 +123,12 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
         _locks.Held.ShouldBeEmpty();
     }
 
-    private async Task<IDetachedLease> DetachAsync() =>
-        _locks.Attach(await (await _locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero)).DetachAsync(Ttl));
+    private async Task<IDetachedLease> DetachAsync()
+    {
+        var lease = await _locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero);
+        var handle = await lease.DetachAsync(Ttl);
+        return _locks.Attach(handle);
+    }
 
-    private IEnumerable<LockEventKind> Kinds() => _locks.History.Select(lockEvent => lockEvent.Kind);
+    private IEnumerable<LockEventKind> GetEventKinds() => _locks.History.Select(lockEvent => lockEvent.Kind);
 }

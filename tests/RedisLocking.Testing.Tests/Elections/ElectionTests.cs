@@ -108,9 +108,9 @@ public sealed class ElectionTests : IDisposable
     public async Task Observer_receives_nothing_during_an_outage_and_then_receives_the_current_state()
     {
         await using var changes = Billing.ObserveAsync(TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
-        (await NextAsync(changes)).ShouldBe("-");
+        (await ReadNextLeaderAsync(changes)).ShouldBe("-");
         await using var first = await Billing.CampaignAsync("first").WithTestTimeout();
-        (await NextAsync(changes)).ShouldBe("first");
+        (await ReadNextLeaderAsync(changes)).ShouldBe("first");
         var waiting = Billing.CampaignAsync("second").AsTask();
         var outage = _locks.Fail("billing");
         var next = changes.MoveNextAsync().AsTask();
@@ -153,10 +153,11 @@ public sealed class ElectionTests : IDisposable
         _time.Advance(TimeSpan.FromSeconds(31));
         (await detached.ProclaimAsync("late").WithTestTimeout()).ShouldBeFalse();
         _locks.Held.ShouldBeEmpty();
-        _locks.History.Select(lockEvent => lockEvent.Kind).ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Unavailable, LockEventKind.Lost]);
+        _locks.History.Select(lockEvent => lockEvent.Kind)
+            .ShouldBe([LockEventKind.Acquired, LockEventKind.Detached, LockEventKind.Unavailable, LockEventKind.Lost]);
     }
 
-    private static async Task<string> NextAsync(IAsyncEnumerator<LeadershipChange> changes)
+    private static async Task<string> ReadNextLeaderAsync(IAsyncEnumerator<LeadershipChange> changes)
     {
         (await changes.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
         return changes.Current.Leader?.Value ?? "-";

@@ -5,7 +5,7 @@ namespace RedisLocking.Testing.Tests.Faults;
 [Tier.Unit]
 public sealed class DelayTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Slow = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Latency = TimeSpan.FromSeconds(3);
 
     private readonly ManualTime _time = new();
     private readonly TestLocks _locks;
@@ -20,15 +20,15 @@ public sealed class DelayTests : IAsyncDisposable
     [MemberData(nameof(All))]
     public async Task Delay_postpones_the_result_of_acquire_and_release(Kind kind)
     {
-        using var slow = _locks.Delay("order:42", Slow);
+        using var slow = _locks.Delay("order:42", Latency);
         var acquiring = _locks.Order(kind).TryAcquireAsync().AsTask();
-        _time.Advance(Slow - TimeSpan.FromTicks(1));
+        _time.Advance(Latency - TimeSpan.FromTicks(1));
         acquiring.IsCompleted.ShouldBeFalse();
         _time.Advance(TimeSpan.FromTicks(1));
         var lease = (await acquiring.WithTestTimeout()).ShouldNotBeNull();
 
         var releasing = lease.ReleaseAsync().AsTask();
-        _time.Advance(Slow - TimeSpan.FromTicks(1));
+        _time.Advance(Latency - TimeSpan.FromTicks(1));
         releasing.IsCompleted.ShouldBeFalse();
         _time.Advance(TimeSpan.FromTicks(1));
 
@@ -39,22 +39,22 @@ public sealed class DelayTests : IAsyncDisposable
     public async Task Delay_counts_toward_the_wait()
     {
         using var otherHolder = _locks.Hold("order:42");
-        using var slow = _locks.Delay(Slow);
+        using var slow = _locks.Delay(Latency);
         var startedAt = _time.GetTimestamp();
-        var waiting = _locks.Mutex("order:42").TryAcquireAsync(Slow + Slow).AsTask();
+        var waiting = _locks.Mutex("order:42").TryAcquireAsync(Latency + Latency).AsTask();
 
-        _time.Advance(Slow);
+        _time.Advance(Latency);
         await _time.UntilArmedAsync();
-        _time.Advance(Slow);
+        _time.Advance(Latency);
 
         (await waiting.WithTestTimeout()).ShouldBeNull();
-        _time.GetElapsedTime(startedAt).ShouldBe(Slow + Slow);
+        _time.GetElapsedTime(startedAt).ShouldBe(Latency + Latency);
     }
 
     [Fact]
     public async Task Delayed_acquire_can_be_canceled()
     {
-        using var slow = _locks.Delay("order:42", Slow);
+        using var slow = _locks.Delay("order:42", Latency);
         using var cancellation = new CancellationTokenSource();
         var acquiring = _locks.Mutex("order:42").TryAcquireAsync(cancellation.Token).AsTask();
 
@@ -67,7 +67,7 @@ public sealed class DelayTests : IAsyncDisposable
     [Fact]
     public async Task Delay_no_longer_applies_after_it_is_disposed()
     {
-        _locks.Delay("order:42", Slow).Dispose();
+        _locks.Delay("order:42", Latency).Dispose();
 
         (await _locks.Mutex("order:42").TryAcquireAsync()).ShouldNotBeNull();
     }

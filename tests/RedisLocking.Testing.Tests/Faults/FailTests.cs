@@ -28,7 +28,7 @@ public sealed class FailTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task Fail_makes_a_release_throw_and_frees_the_lock_after_the_outage(Kind kind)
+    public async Task Fail_makes_a_release_throw_and_releases_the_lock_after_the_outage(Kind kind)
     {
         var lease = await _locks.Order(kind).AcquireAsync(TimeSpan.Zero);
         using (_locks.Fail())
@@ -37,7 +37,7 @@ public sealed class FailTests : IAsyncDisposable
             await lease.DisposeAsync();
         }
 
-        (await _locks.AllOf(ConflictingLocks(kind)).TryAcquireAsync()).ShouldNotBeNull();
+        (await _locks.AllOf(GetConflictingLocks(kind)).TryAcquireAsync()).ShouldNotBeNull();
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class FailTests : IAsyncDisposable
         await Should.ThrowAsync<LockUnavailableException>(() => _locks.Mutex("order:42").TryAcquireAsync().AsTask());
     }
 
-    private IDistributedLock[] ConflictingLocks(Kind kind) => kind switch
+    private IDistributedLock[] GetConflictingLocks(Kind kind) => kind switch
     {
         Kind.Reader => [_locks.WriteLock("order:42")],
         Kind.Semaphore => [_locks.Semaphore("order:42", permits: 1)],

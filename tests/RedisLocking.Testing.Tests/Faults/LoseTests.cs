@@ -92,7 +92,7 @@ public sealed class LoseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Lose_UnderRunAsync_CancelsTheWorkAndThrows()
+    public async Task Lose_cancels_the_work_of_RunAsync_and_makes_it_throw()
     {
         var running = _locks.Mutex("order:42").RunAsync((_, stop) =>
         {
