@@ -24,24 +24,42 @@ public sealed class AddFenceTests
 
     [Theory]
     [MemberData(nameof(Providers))]
-    public void AddFence_adds_the_same_tables_as_AddLockingTables(string provider) => GenerateScript<Blog>(provider).ShouldBe(GenerateScript<BlogWithTables>(provider));
+    public void AddFence_adds_the_same_tables_as_AddLockingTables(string provider) =>
+        GenerateScript<Blog>(provider).ShouldBe(GenerateScript<BlogWithTables>(provider));
 
     [Theory]
     [MemberData(nameof(Providers))]
-    public void AddFence_does_not_add_its_tables_to_the_migrations_history_model(string provider) =>
-        GenerateScript<Blog>(provider, context => context.GetService<IHistoryRepository>().GetCreateScript()).ShouldSatisfyAllConditions(
-            script => script.ShouldContain("__EFMigrationsHistory"), script => script.ShouldNotContain(SqlFence.DefaultTable));
+    public void AddFence_does_not_add_its_tables_to_the_migrations_history_model(string provider)
+    {
+        var script = GenerateScript<Blog>(provider, context => context.GetService<IHistoryRepository>().GetCreateScript());
+
+        script.ShouldContain("__EFMigrationsHistory");
+        script.ShouldNotContain(SqlFence.DefaultTable);
+    }
 
     [Fact]
-    public void Next_migration_creates_the_tables_of_AddFence() => GenerateScript<Blog>("SQLite", context => string.Join(' ', context.GetService<IMigrationsModelDiffer>()
-        .GetDifferences(source: null, context.GetService<IDesignTimeModel>().Model.GetRelationalModel())
-        .OfType<CreateTableOperation>().Select(operation => operation.Name)))
-        .Split(' ').ShouldBe(["Authors", SqlFence.DefaultTable, SqlAnswerStore.DefaultTable], ignoreOrder: true);
+    public void Next_migration_creates_the_tables_of_AddFence()
+    {
+        var tables = GenerateScript<Blog>("SQLite", ListCreatedTables).Split(' ');
+
+        tables.ShouldBe(["Authors", SqlFence.DefaultTable, SqlAnswerStore.DefaultTable], ignoreOrder: true);
+
+        static string ListCreatedTables(DbContext context)
+        {
+            var model = context.GetService<IDesignTimeModel>().Model.GetRelationalModel();
+            var operations = context.GetService<IMigrationsModelDiffer>().GetDifferences(source: null, model);
+            return string.Join(' ', operations.OfType<CreateTableOperation>().Select(operation => operation.Name));
+        }
+    }
 
     [Fact]
-    public void AddFence_preserves_tables_that_the_model_already_configures() =>
-        GenerateScript<BlogWithOtherNames>("SQLite").ShouldSatisfyAllConditions(
-            script => script.ShouldContain("own_fences"), script => script.ShouldNotContain(SqlFence.DefaultTable));
+    public void AddFence_preserves_tables_that_the_model_already_configures()
+    {
+        var script = GenerateScript<BlogWithOtherNames>("SQLite");
+
+        script.ShouldContain("own_fences");
+        script.ShouldNotContain(SqlFence.DefaultTable);
+    }
 
     [Fact]
     public async Task AddFence_rejects_a_superseded_holder_and_leaves_responses_in_the_lock_provider()
@@ -81,7 +99,8 @@ public sealed class AddFenceTests
         try
         {
             var builder = Host.CreateEmptyApplicationBuilder(new());
-            builder.AddFence<Blog>().Services.AddDbContext<Blog>(options => options.UseSqlite($"Data Source={folder}/blog.db;Pooling=false").IgnoreManyProviders());
+            builder.AddFence<Blog>().Services
+                .AddDbContext<Blog>(options => options.UseSqlite($"Data Source={folder}/blog.db;Pooling=false").IgnoreManyProviders());
             using var host = builder.Build();
             await using var scope = host.Services.CreateAsyncScope();
             var database = scope.ServiceProvider.GetRequiredService<Blog>().Database;
@@ -109,7 +128,7 @@ public sealed class AddFenceTests
         Should.Throw<InvalidOperationException>(() => builder.AddFence<Blog>()).Message.ShouldContain("was called before");
     }
 
-    private static string GenerateScript<TContext>(string provider, Func<DbContext, string>? write = null)
+    private static string GenerateScript<TContext>(string provider, Func<DbContext, string>? generate = null)
         where TContext : DbContext
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
@@ -117,7 +136,7 @@ public sealed class AddFenceTests
         using var host = builder.Build();
         using var scope = host.Services.CreateScope();
         var context = scope.ServiceProvider.GetRequiredService<TContext>();
-        return write?.Invoke(context) ?? context.Database.GenerateCreateScript();
+        return generate?.Invoke(context) ?? context.Database.GenerateCreateScript();
     }
 
     private sealed class BlogWithTables(DbContextOptions options) : Blog(options)

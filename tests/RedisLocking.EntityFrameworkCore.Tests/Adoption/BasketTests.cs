@@ -10,7 +10,8 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Adoption;
 [Tier.Unit]
 public sealed class BasketTests
 {
-    private static readonly (string, string) Guest = ("Cookie", "basket=g7"), Ada = ("User", "ada");
+    private static readonly (string, string) Guest = ("Cookie", "basket=g7");
+    private static readonly (string, string) Ada = ("User", "ada");
 
     [Theory]
     [InlineData("/cookie", "200 basket:g7", "200 basket:g7")]
@@ -86,7 +87,8 @@ public sealed class BasketTests
         await site.StartAsync(
             builder => builder.Services
                 .Configure<LockingOptions>(options => options.AddValue("basket", http => http.User.Identity?.Name ?? http.Request.Cookies["basket"]))
-                .AddTransient<IRequestHandler<Empty, string>, Handler>().AddTransient<IRequestHandler<Favorite, string>, Handler>()
+                .AddTransient<IRequestHandler<EmptyBasket, string>, Handler>()
+                .AddTransient<IRequestHandler<Favorite, string>, Handler>()
                 .AddTransient<ISender>(scope => new Mediator(scope)),
             Map);
         return site;
@@ -101,11 +103,12 @@ public sealed class BasketTests
                 context.User = new(new ClaimsIdentity([new(ClaimTypes.NameIdentifier, user), new(ClaimTypes.Name, user)], "test"));
             return next(context);
         });
-        app.MapPost("/cookie", [Locked("basket:{cookie:basket}")] (ILockLeaseAccessor locks) => NameOf(locks));
-        app.MapPost("/function", [Locked("basket:{value:basket}")] (ILockLeaseAccessor locks) => NameOf(locks));
-        app.MapPost("/command", (ISender sender) => sender.Send(new Empty()));
+        app.MapPost("/cookie", [Locked("basket:{cookie:basket}")] (ILockLeaseAccessor locks) => GetLockName(locks));
+        app.MapPost("/function", [Locked("basket:{value:basket}")] (ILockLeaseAccessor locks) => GetLockName(locks));
+        app.MapPost("/command", (ISender sender) => sender.Send(new EmptyBasket()));
         app.MapPost("/favorite", (ISender sender) => sender.Send(new Favorite(3)));
-        app.MapPost("/message", (IMessageLocks messages, ILockLeaseAccessor locks) => messages.RunAsync(new Favorite(3), _ => Task.FromResult(NameOf(locks))));
+        app.MapPost("/message", (IMessageLocks messages, ILockLeaseAccessor locks) =>
+            messages.RunAsync(new Favorite(3), _ => Task.FromResult(GetLockName(locks))));
         app.MapPost("/form", [Idempotent(Key = "{form:key}")] (HttpRequest request) => ReadNoteAsync(request));
         app.MapPost("/orders", [Idempotent] () => ++orders);
         app.MapPost("/items", [Locked("item:{body:name}")] (Item item, ILockLease lease) =>
@@ -117,7 +120,8 @@ public sealed class BasketTests
     {
         try
         {
-            return $"{(await request.ReadFormAsync())["note"].ToString().Length}";
+            var form = await request.ReadFormAsync();
+            return $"{form["note"].ToString().Length}";
         }
         catch (InvalidDataException)
         {
@@ -125,20 +129,20 @@ public sealed class BasketTests
         }
     }
 
-    private static string NameOf(ILockLeaseAccessor locks) => locks.Lease?.Name.Value ?? "no lock";
+    private static string GetLockName(ILockLeaseAccessor locks) => locks.Lease?.Name.Value ?? "no lock";
 
     private sealed record Item(string Name, string Note);
 
     [Locked("basket:{value:basket}")]
-    private sealed record Empty : IRequest<string>;
+    private sealed record EmptyBasket : IRequest<string>;
 
     [Locked("favorite:{claim:sub}:{Article}")]
     private sealed record Favorite(int Article) : IRequest<string>;
 
-    private sealed class Handler(ILockLeaseAccessor locks) : IRequestHandler<Empty, string>, IRequestHandler<Favorite, string>
+    private sealed class Handler(ILockLeaseAccessor locks) : IRequestHandler<EmptyBasket, string>, IRequestHandler<Favorite, string>
     {
-        public Task<string> Handle(Empty request, CancellationToken cancellationToken) => Task.FromResult(NameOf(locks));
+        public Task<string> Handle(EmptyBasket request, CancellationToken cancellationToken) => Task.FromResult(GetLockName(locks));
 
-        public Task<string> Handle(Favorite request, CancellationToken cancellationToken) => Task.FromResult(NameOf(locks));
+        public Task<string> Handle(Favorite request, CancellationToken cancellationToken) => Task.FromResult(GetLockName(locks));
     }
 }

@@ -24,13 +24,13 @@ public sealed class ExistingApplicationTests : IDisposable
     [InlineData(Database.ReplacedOptions, true)]
     [InlineData(Database.ReplacedOptions, false)]
     [InlineData(Database.Sqlite, true)]
-    public async Task AddTestLocking_lets_a_fenced_application_run_on_a_test_database(Database database, bool isRecommended)
+    public async Task AddTestLocking_lets_a_fenced_application_run_on_a_test_database(Database database, bool usesAddFence)
     {
         await using var site = new Site();
         await site.StartAsync(
             builder =>
             {
-                if (isRecommended)
+                if (usesAddFence)
                     builder.AddFence<Blog>(options => options.StoreAnswers = true);
                 else
                     builder.Services.AddFencing<Blog>(options => options.GuardOwnTransactions = true);

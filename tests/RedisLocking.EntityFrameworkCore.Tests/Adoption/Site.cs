@@ -52,7 +52,8 @@ internal sealed class Site : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await (_app?.DisposeAsync() ?? default);
+        if (_app is not null)
+            await _app.DisposeAsync();
         await Locks.DisposeAsync();
         Log.Dispose();
     }

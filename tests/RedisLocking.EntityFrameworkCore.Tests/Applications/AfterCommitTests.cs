@@ -36,11 +36,17 @@ public sealed class AfterCommitTests(Databases databases) : LockedShopTest(datab
         await StockShouldBeAsync(stock);
     }
 
-    private static async Task InTransactionIfAsync(bool begins, ShopDb db, Func<Task> work)
+    private static async Task InTransactionIfAsync(bool usesTransaction, ShopDb db, Func<Task> work)
     {
-        await using var transaction = begins ? await db.Database.BeginTransactionAsync() : null;
+        if (!usesTransaction)
+        {
+            await work();
+            return;
+        }
+
+        await using var transaction = await db.Database.BeginTransactionAsync();
         await work();
-        await (transaction?.CommitAsync() ?? Task.CompletedTask);
+        await transaction.CommitAsync();
     }
 
     private Task BuyTwiceAsync(string? ownTransaction, ShopDb db, IAfterCommit afterCommit) => InTransactionIfAsync(ownTransaction is "inside", db, async () =>

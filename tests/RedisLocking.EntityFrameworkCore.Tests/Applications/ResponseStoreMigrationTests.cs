@@ -9,6 +9,8 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
 [Tier.System]
 public sealed class ResponseStoreMigrationTests(Databases databases) : ShopTest(databases, Provider.Sqlite)
 {
+    private const int ResponseStoreRemovedEventId = 31;
+
     private readonly RecordedLog _log = new(LogLevel.Warning);
     private int _payments;
 
@@ -24,17 +26,21 @@ public sealed class ResponseStoreMigrationTests(Databases databases) : ShopTest(
             (await PayAsync(fenced, "first")).ShouldBe("payment 1");
             (await PayAsync(fenced, "second")).ShouldBe("payment 2");
             (await PayAsync(fenced, "second")).ShouldBe("payment 2");
-            await Eventually.BecomesTrueAsync(() => HasMarkAsync(redis), "the application has written its marker");
+            await Eventually.BecomesTrueAsync(() => HasMarkerAsync(redis), "the application has written its marker");
         }
 
-        _log.CountEvent(31).ShouldBe(0);
+        _log.CountEvent(ResponseStoreRemovedEventId).ShouldBe(0);
         await using var after = await StartAsync(redis, hasFencing: false);
-        await Eventually.BecomesTrueAsync(() => _log.CountEvent(31) == 1, "the warning is logged at startup");
+        await Eventually.BecomesTrueAsync(() => _log.CountEvent(ResponseStoreRemovedEventId) == 1, "the warning is logged at startup");
     }
 
     // The marker is the only key with a TTL of months.
-    private static async Task<bool> HasMarkAsync(RedisServer redis) => (await redis.CliAsync(
-        "EVAL", "for _, key in ipairs(redis.call('KEYS', '*')) do if redis.call('TTL', key) > 1e7 then return 1 end end return 0", "0")).Number == 1;
+    private static async Task<bool> HasMarkerAsync(RedisServer redis)
+    {
+        var reply = await redis.CliAsync(
+            "EVAL", "for _, key in ipairs(redis.call('KEYS', '*')) do if redis.call('TTL', key) > 1e7 then return 1 end end return 0", "0");
+        return reply.Number == 1;
+    }
 
     private static async Task<string> PayAsync(WebApplication app, string key)
     {

@@ -17,7 +17,8 @@ public sealed class SampleTests(Databases databases)
     {
         var database = await databases.NewAsync(provider);
         await using var sample = new WebApplicationFactory<Program>();
-        using HttpClient first = Start(), second = Start();
+        using var first = Start();
+        using var second = Start();
 
         var results = await Task.WhenAll(Enumerable.Range(0, 5).Select(key => RegisterAsync(first, key)));
 
@@ -31,7 +32,8 @@ public sealed class SampleTests(Databases databases)
             .UseSetting("ConnectionStrings:Postgres", "")
             .UseSetting($"ConnectionStrings:{setting}", database.ConnectionString)
             .UseSetting("Logging:LogLevel:Default", "None")
-            .ConfigureServices(services => services.AddSingleton(typeof(IDbContextOptionsConfiguration<>), typeof(ManyProvidersConfiguration<>)))).CreateClient();
+            .ConfigureServices(services => services.AddSingleton(typeof(IDbContextOptionsConfiguration<>), typeof(ManyProvidersConfiguration<>))))
+            .CreateClient();
     }
 
     private static async Task<(HttpStatusCode Status, string Body)> RegisterAsync(HttpClient http, int key)
@@ -45,7 +47,7 @@ public sealed class SampleTests(Databases databases)
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
-    // The context of the sample is internal.
+    // This type is generic because the sample's context is internal, so the test can't refer to it.
     private sealed class ManyProvidersConfiguration<TContext> : IDbContextOptionsConfiguration<TContext>
         where TContext : DbContext
     {

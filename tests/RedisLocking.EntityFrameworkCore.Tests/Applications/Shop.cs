@@ -57,8 +57,14 @@ public sealed class BuyHandler(ShopDb db) : IRequestHandler<Buy, int>
 
 public sealed class Validator(ShopDb db) : IPipelineBehavior<Buy, int>
 {
-    public async Task<int> Handle(Buy request, RequestHandlerDelegate<int> next, CancellationToken cancellationToken) =>
-        await db.Products.FindAsync(request.Id) is null ? throw new KeyNotFoundException() : await next(cancellationToken);
+    public async Task<int> Handle(Buy request, RequestHandlerDelegate<int> next, CancellationToken cancellationToken)
+    {
+        var product = await db.Products.FindAsync(request.Id);
+        if (product is null)
+            throw new KeyNotFoundException();
+
+        return await next(cancellationToken);
+    }
 }
 
 public sealed class TransactionBehavior(ShopDb db) : IPipelineBehavior<Buy, int>
@@ -83,5 +89,9 @@ public enum Rank
 public sealed class PurchasesController(ISender sender) : ControllerBase
 {
     [HttpPost("controller/{id}"), Idempotent, Fenced<ShopDb>]
-    public async Task<IActionResult> Post(int id) => Ok(new { Tier = Rank.Gold, Stock = await sender.Send(new Buy(id)) });
+    public async Task<IActionResult> Post(int id)
+    {
+        var stock = await sender.Send(new Buy(id));
+        return Ok(new { Tier = Rank.Gold, Stock = stock });
+    }
 }

@@ -9,7 +9,9 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Commands;
 [Tier.Unit]
 public sealed class CommandRulesTests
 {
-    private const FenceSteps GuardSteps = FenceSteps.CheckGuard | FenceSteps.RejectOutsideFencedTransaction | FenceSteps.WarnOfSqlOutsideFencedTransaction | FenceSteps.CheckWrite;
+    private const int BooleanFactCount = 8;
+    private const FenceSteps GuardSteps =
+        FenceSteps.CheckGuard | FenceSteps.RejectOutsideFencedTransaction | FenceSteps.WarnOfSqlOutsideFencedTransaction | FenceSteps.CheckWrite;
     private const FenceSteps OpenTransactionSteps = FenceSteps.Depend | FenceSteps.Reopen | FenceSteps.LockRow | FenceSteps.ForgetHeld;
     private const FenceSteps HiddenTransactionSteps = FenceSteps.BeginTransaction | FenceSteps.LimitIdleTime | FenceSteps.WatchForCommit;
 
@@ -18,7 +20,7 @@ public sealed class CommandRulesTests
         .. from source in Enum.GetValues<CommandSource>().Distinct()
            from effect in Enum.GetValues<SqlEffect>()
            from transaction in Enum.GetValues<TransactionKind>()
-           from bits in Enumerable.Range(0, 256)
+           from bits in Enumerable.Range(0, 1 << BooleanFactCount)
            let facts = new CommandFacts(source, HasRawSql: (bits & 1) != 0)
            {
                IsGuarded = (bits & 2) != 0,
@@ -94,7 +96,9 @@ public sealed class CommandRulesTests
     public void Transaction_steps_apply_only_to_the_matching_transaction_kind()
     {
         Check(facts => facts.Transaction is TransactionKind.None, steps => (steps & OpenTransactionSteps) == FenceSteps.None);
-        Check(facts => facts.Transaction is not TransactionKind.None, steps => (steps & (HiddenTransactionSteps | FenceSteps.RecheckToken)) == FenceSteps.None);
+        Check(
+            facts => facts.Transaction is not TransactionKind.None,
+            steps => (steps & (HiddenTransactionSteps | FenceSteps.RecheckToken)) == FenceSteps.None);
         Check(_ => true, steps => steps.HasFlag(FenceSteps.Depend) || (steps & OpenTransactionSteps) == FenceSteps.None);
     }
 

@@ -11,7 +11,7 @@ public abstract class ApplicationContract(Databases databases, Provider provider
     {
         using var http = await StartAsync();
 
-        foreach (var route in "messages nested endpoints controller".Split(' '))
+        foreach (var route in new[] { "messages", "nested", "endpoints", "controller" })
         {
             await using var db = Database.NewShop();
             await db.Products.Where(product => product.Id == Id).ExecuteUpdateAsync(set => set.SetProperty(product => product.Stock, 100));
@@ -27,7 +27,8 @@ public abstract class ApplicationContract(Databases databases, Provider provider
     [Fact]
     public async Task Controller_response_keeps_its_JSON_settings_when_another_instance_replays_it()
     {
-        using HttpClient first = await StartAsync(), second = await StartAsync();
+        using var first = await StartAsync();
+        using var second = await StartAsync();
         var key = Guid.NewGuid();
 
         foreach (var http in new[] { first, second })
@@ -46,7 +47,12 @@ public abstract class ApplicationContract(Databases databases, Provider provider
         await StockShouldBeAsync(100);
     }
 
-    private async Task<HttpClient> StartAsync() => new() { BaseAddress = new(Own(await Shop.StartAsync(Database with { Retries = true })).Urls.Single()) };
+    private async Task<HttpClient> StartAsync()
+    {
+        var app = await Shop.StartAsync(Database with { Retries = true });
+        Own(app);
+        return new HttpClient { BaseAddress = new(app.Urls.Single()) };
+    }
 
     private static async Task<(HttpStatusCode Status, string Body)> PostAsync(HttpClient http, string path, Guid key)
     {

@@ -23,7 +23,7 @@ public abstract class ApplicationTransactionContract(Databases databases, Provid
     [InlineData("dispose")]
     [InlineData("rollback")]
     [InlineData("savepoint")]
-    public async Task Rollback_of_earlier_changes_that_a_nested_guard_has_saved_fails_the_transaction(string how)
+    public async Task Rollback_of_earlier_changes_that_a_nested_guard_has_saved_fails_the_transaction(string rollbackKind)
     {
         await ShouldRejectAsync(() => RunAsync(async fenced =>
         {
@@ -33,9 +33,9 @@ public abstract class ApplicationTransactionContract(Databases databases, Provid
             {
                 await inner.CreateSavepointAsync("inner");
                 await fenced.GuardAsync(FakeLease.New());
-                if (how == "rollback")
+                if (rollbackKind == "rollback")
                     await inner.RollbackAsync();
-                if (how == "savepoint")
+                if (rollbackKind == "savepoint")
                     await inner.RollbackToSavepointAsync("inner");
             }
 

@@ -71,9 +71,14 @@ public abstract class DbContextResponseStoreContract(Databases databases, Provid
         (await CountAsync("lock_fence")).ShouldBe(1);
     }
 
-    private async Task<int> CountAsync(string table) => Convert.ToInt32(await TestDatabase.ScalarAsync(Db, $"SELECT count(*) FROM {table}"));
+    private async Task<int> CountAsync(string table)
+    {
+        var count = await TestDatabase.ScalarAsync(Db, $"SELECT count(*) FROM {table}");
+        return Convert.ToInt32(count);
+    }
 
-    private Task<AnswerRecord> BeginAsync(FakeLease lease) => ResponseStore.BeginAsync(lease.Name, lease.FencingToken, Response.Request, Response.KeepFor).AsTask();
+    private Task<AnswerRecord> BeginAsync(FakeLease lease) =>
+        ResponseStore.BeginAsync(lease.Name, lease.FencingToken, Response.Request, Response.KeepFor).AsTask();
 }
 
 [Tier.System]

@@ -17,13 +17,15 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
     [InlineData("driver")]
     [InlineData("COMMIT")]
     [InlineData("COMMIT; BEGIN")]
-    public async Task Premature_commit_blocks_later_writes_and_duplicate_requests(string how)
+    public async Task Premature_commit_blocks_later_writes_and_duplicate_requests(string commitMethod)
     {
         var statuses = await PostTwiceAsync(async db =>
         {
             await BuyAsync(db);
-            var sql = how.Replace("BEGIN", Database.Begin);
-            await (how == "driver" ? db.Database.CurrentTransaction!.GetDbTransaction().CommitAsync() : db.Database.ExecuteSqlRawAsync(sql));
+            if (commitMethod == "driver")
+                await db.Database.CurrentTransaction!.GetDbTransaction().CommitAsync();
+            else
+                await db.Database.ExecuteSqlRawAsync(commitMethod.Replace("BEGIN", Database.Begin));
             await BuyInBulkAsync(db);
             return Results.Ok();
         });
@@ -72,7 +74,10 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
         await PostTwiceAsync(
             async db =>
             {
-                await (writes ? BuyAsync(db) : db.SaveChangesAsync());
+                if (writes)
+                    await BuyAsync(db);
+                else
+                    await db.SaveChangesAsync();
                 return Results.Unauthorized();
             },
             new IdempotencyPolicy { KeepStatus = _ => false });

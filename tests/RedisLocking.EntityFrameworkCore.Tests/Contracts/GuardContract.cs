@@ -98,7 +98,8 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
             await using var transaction = await Db.Database.BeginTransactionAsync();
             await Db.GuardAsync(Lease);
             await BuyAsync(Db);
-            if (++attempts == 1)
+            attempts++;
+            if (attempts == 1)
                 await Database.BreakAsync(Db);
             await transaction.CommitAsync();
         });

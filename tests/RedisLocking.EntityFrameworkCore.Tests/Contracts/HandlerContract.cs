@@ -25,19 +25,19 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     [Fact]
     public async Task Handler_that_throws_leaves_no_changes_in_the_database_or_the_context()
     {
-        var held = await Db.Products.FindAsync(Id);
+        var product = await Db.Products.FindAsync(Id);
 
         await Should.ThrowAsync<FormatException>(() => RunAsync(async _ =>
         {
             Db.Add(new Product { Id = -Id });
             await BuyInEachWayAsync();
-            held!.Stock = 0;
+            product!.Stock = 0;
             throw new FormatException();
         }));
 
         await StockShouldBeAsync(100);
         Db.ChangeTracker.Entries().ShouldHaveSingleItem().State.ShouldBe(EntityState.Unchanged);
-        held!.Stock.ShouldBe(100);
+        product!.Stock.ShouldBe(100);
         await RunAsync(_ => BuyAsync(Db));
         await StockShouldBeAsync(99);
     }
@@ -151,7 +151,10 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
             await BuyAsync(Db);
             await Database.BreakAsync(Db);
             Db.Add(new Product { Id = -Id });
-            await (next == "query" ? (Task)Db.Products.AnyAsync() : Db.SaveChangesAsync());
+            if (next == "query")
+                await Db.Products.AnyAsync();
+            else
+                await Db.SaveChangesAsync();
         }));
 
         await RunAsync(_ => BuyAsync(Db));
@@ -192,7 +195,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     [InlineData(false)]
     public async Task Transaction_that_the_database_has_rolled_back_is_not_reported_as_committed(bool throughEf)
     {
-        var fails = Database.Provider switch
+        var failingSql = Database.Provider switch
         {
             Provider.PostgreSql => "SELECT 1 / 0",
             Provider.Sqlite => "INSERT OR ROLLBACK INTO products SELECT * FROM products",
@@ -203,7 +206,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         await Should.ThrowAsync<InvalidOperationException>(() => RunAsync(async _ =>
         {
             await BuyAsync(Db);
-            await Should.ThrowAsync<DbException>(throughEf ? Db.Database.ExecuteSqlRawAsync(fails) : TestDatabase.ScalarAsync(Db, fails));
+            await Should.ThrowAsync<DbException>(throughEf ? Db.Database.ExecuteSqlRawAsync(failingSql) : TestDatabase.ScalarAsync(Db, failingSql));
             if (throughEf)
                 await Should.ThrowAsync<Exception>(() => BuyInBulkAsync(Db));
         }));

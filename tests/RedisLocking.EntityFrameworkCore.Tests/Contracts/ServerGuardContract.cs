@@ -102,22 +102,33 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
     [InlineData(-1, null)]
     public async Task Idle_limit_follows_the_option_and_is_removed_after_the_transaction(int? option, int? seconds)
     {
-        Scope = NewScope(
-            options => options.IdleLimit = option switch { null => null, -1 => Timeout.InfiniteTimeSpan, _ => TimeSpan.FromSeconds(option.Value) });
+        TimeSpan? idleLimit = option switch
+        {
+            null => null,
+            -1 => Timeout.InfiniteTimeSpan,
+            _ => TimeSpan.FromSeconds(option.Value),
+        };
+        Scope = NewScope(options => options.IdleLimit = idleLimit);
         await Db.Database.OpenConnectionAsync();
-        var original = await LimitAsync();
+        var original = await ReadIdleLimitAsync();
 
         await using (var transaction = await Db.Database.BeginTransactionAsync())
         {
             await Db.GuardAsync(Lease with { Ttl = TimeSpan.FromSeconds(7) });
-            (await LimitAsync()).ShouldBe(seconds ?? original);
+            (await ReadIdleLimitAsync()).ShouldBe(seconds ?? original);
             await transaction.CommitAsync();
         }
 
-        (await LimitAsync()).ShouldBe(original);
+        (await ReadIdleLimitAsync()).ShouldBe(original);
 
-        async Task<int> LimitAsync() => Convert.ToInt32(await TestDatabase.ScalarAsync(
-            Db, Database.IsMySql ? "SELECT @@session.wait_timeout" : "SELECT setting::int / 1000 FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'"));
+        async Task<int> ReadIdleLimitAsync()
+        {
+            var query = Database.IsMySql
+                ? "SELECT @@session.wait_timeout"
+                : "SELECT setting::int / 1000 FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'";
+            var limit = await TestDatabase.ScalarAsync(Db, query);
+            return Convert.ToInt32(limit);
+        }
     }
 }
 

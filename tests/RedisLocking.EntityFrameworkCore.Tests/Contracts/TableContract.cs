@@ -18,7 +18,8 @@ public abstract class TableContract(Databases databases, Provider provider)
 
     private const string PostgreSqlCatalog =
         """
-        SELECT concat_ws(' ', column_name, data_type, collation_name, is_nullable, column_default, is_identity) FROM information_schema.columns WHERE table_name = '{table}'
+        SELECT concat_ws(' ', column_name, data_type, collation_name, is_nullable, column_default, is_identity)
+        FROM information_schema.columns WHERE table_name = '{table}'
         UNION ALL SELECT replace(indexdef, quote_ident(schemaname) || '.', '') FROM pg_indexes WHERE tablename = '{table}'
         """;
 
@@ -46,12 +47,12 @@ public abstract class TableContract(Databases databases, Provider provider)
         await using var migrated = new ConventionalDb(database.Options<ConventionalDb>().UseUpperSnakeCaseNamingConvention().Options);
         await migrated.GetService<IRelationalDatabaseCreator>().CreateAsync();
         var model = migrated.GetService<IDesignTimeModel>().Model;
-        var operations = migrated.GetService<IMigrationsModelDiffer>().GetDifferences(null, model.GetRelationalModel());
+        var operations = migrated.GetService<IMigrationsModelDiffer>().GetDifferences(source: null, model.GetRelationalModel());
         foreach (var command in migrated.GetService<IMigrationsSqlGenerator>().Generate(operations, model))
             await TestDatabase.ScalarAsync(migrated, command.CommandText);
         await using var scripted = await CreateWithScriptsAsync();
 
-        (await CatalogAsync(migrated)).ShouldBe(await CatalogAsync(scripted));
+        (await ReadCatalogAsync(migrated)).ShouldBe(await ReadCatalogAsync(scripted));
         await GuardAsync(migrated);
     }
 
@@ -91,7 +92,7 @@ public abstract class TableContract(Databases databases, Provider provider)
         return db;
     }
 
-    private async Task<List<string>> CatalogAsync(DbContext db)
+    private async Task<List<string>> ReadCatalogAsync(DbContext db)
     {
         var query = provider switch
         {
@@ -102,7 +103,11 @@ public abstract class TableContract(Databases databases, Provider provider)
         };
         List<string> lines = [];
         foreach (var table in new[] { SqlFence.DefaultTable, SqlAnswerStore.DefaultTable })
-            lines.AddRange((await db.Database.SqlQueryRaw<string>(query.Replace("{table}", table)).ToListAsync()).Order(StringComparer.Ordinal));
+        {
+            var rows = await db.Database.SqlQueryRaw<string>(query.Replace("{table}", table)).ToListAsync();
+            lines.AddRange(rows.Order(StringComparer.Ordinal));
+        }
+
         lines.Count.ShouldBeGreaterThanOrEqualTo(9);
         return lines;
     }

@@ -36,22 +36,36 @@ internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : 
         if (fenced.Request.RowsOfEarlyCommit is { } committed)
             return fenced.Request.FencedFailure is null ? "It has not reported its early commit." : Run.CompareRows(committed, fenced.Rows);
         if (fenced.Request.FencedFailure is not { } failure)
-            return fenced.Compare(plain, MaySeeOtherValue) is null ? null : fenced.Compare(await RunAsync(skips: false), MaySeeOtherValue);
+        {
+            if (fenced.Compare(plain, MaySeeOtherValue) is null)
+                return null;
 
-        if (!IsRejection(failure) && (await RunAsync(skips: false)).Request.FencedFailure?.GetType() != failure.GetType())
-            return $"It throws {Outcome.Describe(failure)}";
-        return Run.CompareRows((await RunAsync(skips: true)).Rows, fenced.Rows) is { } rows ? $"It throws {Outcome.Describe(failure)}\n{rows}" : null;
+            var expected = await RunModelAsync(skipsHandler: false);
+            return fenced.Compare(expected, MaySeeOtherValue);
+        }
 
-        Task<Run> RunAsync(bool skips) => runner.RunAsync(handler, new AllowedDifferences(fenced, skips));
+        if (!IsRejection(failure))
+        {
+            var withHandler = await RunModelAsync(skipsHandler: false);
+            if (withHandler.Request.FencedFailure?.GetType() != failure.GetType())
+                return $"It throws {Outcome.Describe(failure)}";
+        }
+
+        var withoutHandler = await RunModelAsync(skipsHandler: true);
+        var rowDifference = Run.CompareRows(withoutHandler.Rows, fenced.Rows);
+        return rowDifference is null ? null : $"It throws {Outcome.Describe(failure)}\n{rowDifference}";
+
+        Task<Run> RunModelAsync(bool skipsHandler) => runner.RunAsync(handler, new AllowedDifferences(fenced, skipsHandler));
     }
 
     // Difference 1.
     public override async Task<object?> RunAsync(Call call)
     {
         ReplayRejection(call);
+        var fencedOutcome = fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count);
 
         // Difference 3: a second context isn't rejected if it finds nothing to change.
-        if (IsInHandler && call.Step.Operation == Writes.BuyInSecondContext && fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { Value: "0" })
+        if (IsInHandler && call.Step.Operation == Writes.BuyInSecondContext && fencedOutcome is { Value: "0" })
             return 0;
 
         // Difference 3: a savepoint runs change detection, as a save would.
@@ -59,11 +73,9 @@ internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : 
             _ = call.Db.ChangeTracker.Entries();
 
         // Difference 4.
-        if (call.Step.Operation.End is null && fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { } next && KeyTrackedBy(call) is { } key
-            && !next.Tracked.Contains(key))
-        {
+        var isStatement = call.Step.Operation.End is null;
+        if (isStatement && fencedOutcome is not null && FindTrackedKey(call) is { } key && !fencedOutcome.Tracked.Contains(key))
             _reload.DetachMissing(call.Db, key);
-        }
 
         var value = await base.RunAsync(call);
         _reload.Track(call);
@@ -97,10 +109,13 @@ internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : 
     }
 
     // Difference 3.
-    public override async Task<IDbContextTransaction> BeginAsync(Call call, IsolationLevel level) =>
-        IsInHandler && call.Request.Transaction is { } around
-            ? new ReferenceSavepoint(around, call.Request.NewSavepointName())
-            : await base.BeginAsync(call, level);
+    public override async Task<IDbContextTransaction> BeginAsync(Call call, IsolationLevel level)
+    {
+        if (IsInHandler && call.Request.Transaction is { } outer)
+            return new ReferenceSavepoint(outer, call.Request.NewSavepointName());
+
+        return await base.BeginAsync(call, level);
+    }
 
     // Difference 1. After an error in a transaction, PostgreSQL rejects each command with 25P02. The driver itself can fail to enlist in a TransactionScope.
     private static bool IsRejection(Exception? failure) => Outcome.Causes(failure).Any(cause =>
@@ -121,22 +136,28 @@ internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : 
         ? Blocks.RollsBack(outcome.Step) && outcome.Value != Blocks.Skipped
         : Blocks.Transactions.Contains(outcome.Step.Operation) || outcome.Step.Operation.Code.StartsWith(Writes.Save.Code, StringComparison.Ordinal);
 
-    private static int? KeyTrackedBy(Call call) => call.Step.Operation == Changes.AddNew ? 10 + call.Number
-        : call.Step.Operation.Code.StartsWith("item# =", StringComparison.Ordinal)
-            || call.Request.Variables.GetValueOrDefault(call.Number) is null ? call.Number
-        : null;
+    private static int? FindTrackedKey(Call call)
+    {
+        if (call.Step.Operation == Changes.AddNew)
+            return Changes.NewItemIdOffset + call.Number;
+
+        var assignsVariable = call.Step.Operation.Code.StartsWith("item# =", StringComparison.Ordinal);
+        var isVariableUnset = call.Request.Variables.GetValueOrDefault(call.Number) is null;
+        return assignsVariable || isVariableUnset ? call.Number : null;
+    }
 
     private void ReplayRejection(Call call)
     {
-        if (fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { Failure: { } failure } next
-            && ReferenceEquals(next.Step, call.Step) && IsRejection(failure))
+        var fencedOutcome = fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count);
+        if (fencedOutcome is { Failure: { } failure } && ReferenceEquals(fencedOutcome.Step, call.Step) && IsRejection(failure))
             ExceptionDispatchInfo.Throw(failure);
     }
 
     private async Task RunHandlerAsync(Call call)
     {
         var database = call.Db.Database;
-        var (behavior, first) = (database.AutoTransactionBehavior, call.Request.Outcomes.Count);
+        var behavior = database.AutoTransactionBehavior;
+        var firstOutcome = call.Request.Outcomes.Count;
         try
         {
             // Difference 3.
@@ -145,7 +166,7 @@ internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : 
             await call.RunBodyAsync();
 
             // Difference 5.
-            if (call.Request.Outcomes.Skip(first).Any(UndoesWrites))
+            if (call.Request.Outcomes.Skip(firstOutcome).Any(UndoesWrites))
                 _reload.DropChangesAndRun(call.Db);
         }
         finally

@@ -17,14 +17,17 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
     public static void Configure(DbContextOptionsBuilder options, TestDatabase database, ShopModel model, bool retries)
     {
         database.Configure(options);
-        options.UseSnakeCaseNamingConvention().ReplaceService<IModelCacheKeyFactory, OracleDb.ModelKeys>().AddInterceptors(new CommandWatcher(model));
+        options.UseSnakeCaseNamingConvention()
+            .ReplaceService<IModelCacheKeyFactory, OracleDb.ModelKeys>()
+            .AddInterceptors(new CommandWatcher(model));
         if (model.Mapping == Mapping.LazyLoadingProxies)
             options.UseLazyLoadingProxies();
         if (model.Mapping == Mapping.ChangeTrackingProxies)
             options.UseChangeTrackingProxies();
         if (retries)
         {
-            var relational = RelationalOptionsExtension.Extract(options.Options).WithExecutionStrategyFactory(dependencies => new RetryFaults(dependencies));
+            var relational = RelationalOptionsExtension.Extract(options.Options)
+                .WithExecutionStrategyFactory(dependencies => new RetryFaults(dependencies));
             ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension((dynamic)relational);
         }
     }
@@ -32,7 +35,13 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
     public IServiceProvider Get(Fencing fencing, Mapping mapping, Settings settings)
     {
         var key = (fencing, mapping, settings & (Settings.RetryingStrategy | Settings.PooledContexts));
-        return _built.TryGetValue(key, out var services) ? services : _built[key] = Build(fencing, mapping, settings);
+        if (!_built.TryGetValue(key, out var services))
+        {
+            services = Build(fencing, mapping, settings);
+            _built[key] = services;
+        }
+
+        return services;
     }
 
     public async ValueTask DisposeAsync()

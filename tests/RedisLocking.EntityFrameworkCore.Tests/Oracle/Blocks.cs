@@ -54,7 +54,7 @@ internal static class Blocks
         NoCommit,
     ];
 
-    public static Operation[] Savepoints { get; } = [Savepoint(keeps: true), Savepoint(keeps: false)];
+    public static Operation[] Savepoints { get; } = [Savepoint(releases: true), Savepoint(releases: false)];
 
     /// <summary>Gets the <c>TransactionScope</c> operations, which SQLite doesn't support.</summary>
     public static Operation[] Scopes { get; } = [Scope(completes: true), Scope(completes: false)];
@@ -66,8 +66,10 @@ internal static class Blocks
     private static Operation Transaction(string end, Func<Call, IDbContextTransaction, Task> endAsync, IsolationLevel level = IsolationLevel.Unspecified) =>
         InStrategy($"using (var transaction = db.Database.BeginTransaction~({(level == IsolationLevel.Unspecified ? "" : level)}))", end, async call =>
         {
-            var (request, around) = (call.Request, call.Request.Transaction);
-            var transaction = request.Transaction = await request.Way.BeginAsync(call, level);
+            var request = call.Request;
+            var outer = request.Transaction;
+            var transaction = await request.Way.BeginAsync(call, level);
+            request.Transaction = transaction;
             try
             {
                 await call.RunBodyAsync();
@@ -75,12 +77,12 @@ internal static class Blocks
             }
             finally
             {
-                request.Transaction = around;
+                request.Transaction = outer;
                 await call.DoAsync(transaction.Dispose, _ => transaction.DisposeAsync().AsTask());
             }
         });
 
-    private static Operation Scope(bool completes) => InStrategy("using (var scope = new TransactionScope())", EndOfScope(completes), async call =>
+    private static Operation Scope(bool completes) => InStrategy("using (var scope = new TransactionScope())", FormatScopeEnd(completes), async call =>
     {
         var options = new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted };
         using var scope = new TransactionScope(TransactionScopeOption.Required, options, TransactionScopeAsyncFlowOption.Enabled);
@@ -89,26 +91,30 @@ internal static class Blocks
             scope.Complete();
     });
 
-    private static string EndOfScope(bool completes) => completes ? "} scope.Complete();" : "}";
+    private static string FormatScopeEnd(bool completes) => completes ? "} scope.Complete();" : "}";
 
     // A retrying strategy allows a transaction only inside its delegate, which it retries after a transient error.
     private static Operation InStrategy(string code, string end, Func<Call, Task> runAsync) => Operation.Block(code, end, call =>
         call.Db.Database.CreateExecutionStrategy().ExecuteAsync(() => call.Request.Pause.InTransactionAsync(() => runAsync(call))));
 
-    private static Operation Savepoint(bool keeps) => new(
+    private static Operation Savepoint(bool releases) => new(
         "transaction?.CreateSavepoint~(name);",
         async call =>
         {
-            var (transaction, name) = (call.Request.Transaction, call.Request.NewSavepointName());
+            var transaction = call.Request.Transaction;
+            var name = call.Request.NewSavepointName();
             if (transaction is not null)
                 await call.DoAsync(() => transaction.CreateSavepoint(name), token => transaction.CreateSavepointAsync(name, token));
 
             await call.RunBodyAsync();
-            if (transaction is not null && keeps)
+            if (transaction is null)
+                return Skipped;
+
+            if (releases)
                 await call.DoAsync(() => transaction.ReleaseSavepoint(name), token => transaction.ReleaseSavepointAsync(name, token));
-            else if (transaction is not null)
+            else
                 await call.DoAsync(() => transaction.RollbackToSavepoint(name), token => transaction.RollbackToSavepointAsync(name, token));
-            return transaction is null ? Skipped : null;
+            return null;
         },
-        keeps ? "} transaction?.ReleaseSavepoint~(name);" : "} transaction?.RollbackToSavepoint~(name);");
+        releases ? "} transaction?.ReleaseSavepoint~(name);" : "} transaction?.RollbackToSavepoint~(name);");
 }

@@ -29,10 +29,22 @@ internal sealed record Call(Request Request, Step Step)
     }
 
     /// <summary>Loads the step's item into its variable.</summary>
-    public async Task<Item?> LoadAsync(IQueryable<Item> items) => Request.Variables[Number] = (await ListAsync(Row(items))).SingleOrDefault();
+    public async Task<Item?> LoadAsync(IQueryable<Item> items)
+    {
+        var matches = await ListAsync(Row(items));
+        var item = matches.SingleOrDefault();
+        Request.Variables[Number] = item;
+        return item;
+    }
 
     /// <summary>Returns the variable of the step's item. If it isn't set, the item is loaded without query filters.</summary>
-    public async Task<Item?> ItemAsync() => Request.Variables.GetValueOrDefault(Number) ?? await LoadAsync(Db.Items.IgnoreQueryFilters());
+    public async Task<Item?> ItemAsync()
+    {
+        if (Request.Variables.GetValueOrDefault(Number) is { } item)
+            return item;
+
+        return await LoadAsync(Db.Items.IgnoreQueryFilters());
+    }
 
     public Task RunBodyAsync() => Request.RunBodyAsync(Step);
 }

@@ -25,7 +25,8 @@ internal sealed class CommandWatcher(ShopModel model) : IDbCommandInterceptor, I
         new(BeforeCommand(eventData, result));
 
     public InterceptionResult<DbTransaction> TransactionStarting(
-        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result) => Reach(eventData, "a begin", result);
+        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result) =>
+        Reach(eventData, "a begin", result);
 
     public ValueTask<InterceptionResult<DbTransaction>> TransactionStartingAsync(
         DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result,
@@ -59,9 +60,9 @@ internal sealed class CommandWatcher(ShopModel model) : IDbCommandInterceptor, I
         return result;
     }
 
-    private static T Reach<T>(DbContextEventData eventData, string what, T result)
+    private static T Reach<T>(DbContextEventData eventData, string action, T result)
     {
-        (eventData.Context as OracleDb)?.Request?.Pause.Reach($"before {what}");
+        (eventData.Context as OracleDb)?.Request?.Pause.Reach($"before {action}");
         return result;
     }
 }

@@ -9,12 +9,21 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// <summary>Provides the driver-specific details that the generated tests need.</summary>
 internal static class Drivers
 {
-    // SQL Server reports 1222 for a row, and the fence throws 50000 if sp_getapplock has timed out.
-    public static bool IsLockTimeout(Exception failure) => failure is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable }
-        or MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout } or SqlException { Number: 1222 or 50000 };
+    private const int SqlServerRowLockTimeout = 1222;
+    private const int SqlServerAppLockTimeout = 50000; // The fence throws this error if sp_getapplock times out.
+    private const int SqlServerInvalidObjectName = 208;
+    private const int SqliteGenericError = 1;
+    private const string MySqlMissingTable = "42S02";
 
-    public static bool IsMissingTable(DbException failure) =>
-        failure is { SqlState: "42P01" or "42S02" } or SqliteException { SqliteErrorCode: 1 } or SqlException { Number: 208 };
+    public static bool IsLockTimeout(Exception failure) => failure
+        is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable }
+        or MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout }
+        or SqlException { Number: SqlServerRowLockTimeout or SqlServerAppLockTimeout };
+
+    public static bool IsMissingTable(DbException failure) => failure
+        is { SqlState: PostgresErrorCodes.UndefinedTable or MySqlMissingTable }
+        or SqliteException { SqliteErrorCode: SqliteGenericError }
+        or SqlException { Number: SqlServerInvalidObjectName };
 
     public static DbConnection Connect(Provider provider, string connectionString) => provider switch
     {

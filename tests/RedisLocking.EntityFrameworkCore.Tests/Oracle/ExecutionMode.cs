@@ -20,7 +20,7 @@ internal class ExecutionMode(Fencing fencing)
 {
     public Fencing Fencing => fencing;
 
-    /// <summary>Whether an outermost locked step is one transaction.</summary>
+    /// <summary>Gets a value indicating whether an outermost locked step runs as one transaction.</summary>
     public virtual bool OwnsTransaction => fencing == Fencing.FencedAttribute;
 
     public virtual bool RetriesFaults => true;

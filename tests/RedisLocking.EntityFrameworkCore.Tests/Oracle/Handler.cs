@@ -49,7 +49,8 @@ internal sealed record Handler(Mapping Mapping, Settings Settings, IReadOnlyList
 /// <param name="Body">The steps inside it, if it is a block.</param>
 internal sealed record Step(Operation Operation, int Number, bool IsAsync, IReadOnlyList<Step> Body)
 {
-    public string Fill(string code) => code.Replace("#", $"{Number}", StringComparison.Ordinal).Replace("~", IsAsync ? "Async" : "", StringComparison.Ordinal);
+    public string Fill(string code) =>
+        code.Replace("#", $"{Number}", StringComparison.Ordinal).Replace("~", IsAsync ? "Async" : "", StringComparison.Ordinal);
 
     public override string ToString() => Fill(Operation.Code);
 }

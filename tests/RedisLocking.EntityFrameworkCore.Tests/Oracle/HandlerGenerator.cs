@@ -10,8 +10,10 @@ internal sealed class HandlerGenerator
     // The distribution is skewed so that steps often use the same item.
     private static readonly Gen<int> Items = Gen.Frequency((6, 1), (2, 2), (2, 3));
 
-    private static readonly Gen<Step[]> Save = SingleStep(Writes.Save), Change = Gen.Frequency((1, SingleStep(Changes.Buy)), (4, SingleStep(Changes.All)));
+    private static readonly Gen<Step[]> Save = SingleStep(Writes.Save);
+    private static readonly Gen<Step[]> Change = Gen.Frequency((1, SingleStep(Changes.Buy)), (4, SingleStep(Changes.All)));
 
+    // Each setting is enabled with a probability of one in five.
     private static readonly Gen<Settings> AnySettings = Gen.Int[0, 4].Array[Enum.GetValues<Settings>().Length - 1]
         .Select(dice => (Settings)dice.Select((die, bit) => die == 0 ? 1 << bit : 0).Sum());
 
@@ -24,9 +26,12 @@ internal sealed class HandlerGenerator
             (2, Gen.Const(Blocks.Commit)), (6, Gen.OneOf(Blocks.Transactions)), (hasScopes ? 2 : 0, Gen.Const(Blocks.Scopes[0])),
             (hasScopes ? 1 : 0, Gen.Const(Blocks.Scopes[1])));
 
-        var locked = Block(Gen.Const(Blocks.Lock), Gen.Const(1), Body(depth: 2, 1, 5));
-        var request = Then(Maybe(Around()), Gen.Frequency((3, locked), (1, Caught(locked)), (1, Then(locked, Lock(depth: 1)))), Maybe(Around()));
-        var inTransaction = Then(Maybe(Around()), Block(_transactions, Items, request), Maybe(Around()));
+        var locked = Block(Gen.Const(Blocks.Lock), Gen.Const(1), Body(depth: 2, min: 1, max: 5));
+        var request = Sequence(
+            Maybe(UnlockedSteps()),
+            Gen.Frequency((3, locked), (1, Caught(locked)), (1, Sequence(locked, Lock(depth: 1)))),
+            Maybe(UnlockedSteps()));
+        var inTransaction = Sequence(Maybe(UnlockedSteps()), Block(_transactions, Items, request), Maybe(UnlockedSteps()));
         _handlers = Gen.Select(Gen.Enum<Mapping>(), AnySettings, Gen.Frequency((3, request), (1, inTransaction)), (mapping, settings, steps) =>
             new Handler(mapping, settings, steps));
     }
@@ -36,39 +41,45 @@ internal sealed class HandlerGenerator
     // Scatters the seed, because adjacent generator states produce similar first numbers.
     private static ulong Scatter(int seed) => unchecked((ulong)(seed + 1) * 0x9E3779B97F4A7C15);
 
-    private static Gen<Step[]> Around() => Gen.Frequency(
-        (3, SingleStep(Reads.Load)), (2, SingleStep(Reads.All)), (1, SingleStep(Changes.Attach)), (1, Change), (2, Then(Change, Save)), (1, Save), (2, SingleStep(Writes.Direct)))
+    private static Gen<Step[]> UnlockedSteps() => Gen.Frequency(
+        (3, SingleStep(Reads.Load)),
+        (2, SingleStep(Reads.All)),
+        (1, SingleStep(Changes.Attach)),
+        (1, Change),
+        (2, Sequence(Change, Save)),
+        (1, Save),
+        (2, SingleStep(Writes.Direct)))
         .Array[1, 3].Select(Join);
 
     private static Gen<Step[]> Statement() => Gen.Frequency(
         (5, SingleStep(Reads.All)),
-        (8, Then(Change, Save)),
-        (2, Then(Change, Change, Save)),
+        (8, Sequence(Change, Save)),
+        (2, Sequence(Change, Change, Save)),
         (3, Change),
         (2, Save),
         (5, SingleStep(Writes.Direct)),
-        (1, Then(Maybe(Change), SingleStep(Writes.Failing))),
-        (1, Then(Maybe(Change), Caught(SingleStep(Writes.Failing)))),
-        (2, Then(Change, SingleStep(Changes.AddDuplicate), Caught(Save), Maybe(SingleStep(Changes.Clear)))));
+        (1, Sequence(Maybe(Change), SingleStep(Writes.Failing))),
+        (1, Sequence(Maybe(Change), Caught(SingleStep(Writes.Failing)))),
+        (2, Sequence(Change, SingleStep(Changes.AddDuplicate), Caught(Save), Maybe(SingleStep(Changes.Clear)))));
 
     private Gen<Step[]> Body(int depth, int min, int max) => (depth == 0 ? Statement() : StatementOrBlock(depth - 1)).Array[min, max].Select(Join);
 
     private Gen<Step[]> StatementOrBlock(int depth)
     {
-        var body = Body(depth, 1, 2);
+        var body = Body(depth, min: 1, max: 2);
         var savepoint = Block(Gen.OneOf(Blocks.Savepoints), Items, body);
         return Gen.Frequency(
             (14, Statement()),
             (3, Lock(depth)),
-            (1, Then(Change, Lock(depth), Change, Save)),
+            (1, Sequence(Change, Lock(depth), Change, Save)),
             (3, Block(_transactions, Items, body)),
-            (1, Block(_transactions, Items, Then(Maybe(body), savepoint, Maybe(body)))),
+            (1, Block(_transactions, Items, Sequence(Maybe(body), savepoint, Maybe(body)))),
             (1, savepoint),
             (2, Caught(body)));
     }
 
     private Gen<Step[]> Lock(int depth) =>
-        Block(Gen.OneOf(Blocks.Lock, Blocks.LockOnly), Gen.Frequency((1, 1), (3, 2), (1, 3)), Body(depth, 0, 2));
+        Block(Gen.OneOf(Blocks.Lock, Blocks.LockOnly), Gen.Frequency((1, 1), (3, 2), (1, 3)), Body(depth, min: 0, max: 2));
 
     private static Gen<Step[]> SingleStep(params Operation[] operations) => Block(Gen.OneOf(operations), Items, Nothing);
 
@@ -76,7 +87,7 @@ internal sealed class HandlerGenerator
 
     private static Gen<Step[]> Maybe(Gen<Step[]> steps) => Gen.OneOf(steps, Nothing);
 
-    private static Gen<Step[]> Then(params Gen<Step[]>[] parts) =>
+    private static Gen<Step[]> Sequence(params Gen<Step[]>[] parts) =>
         parts.Aggregate((first, second) => Gen.Select(first, second, (left, right) => Join([left, right])));
 
     private static Gen<Step[]> Block(Gen<Operation> operations, Gen<int> numbers, Gen<Step[]> bodies) =>

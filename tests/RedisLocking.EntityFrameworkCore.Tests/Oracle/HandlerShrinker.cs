@@ -8,18 +8,19 @@ internal static class HandlerShrinker
 {
     public static async Task<Finding> ShrinkAsync(Finding finding, Func<Handler, Task<Finding?>> check)
     {
-        foreach (var smaller in Smaller(finding.Handler))
+        foreach (var smaller in GetSmallerVariants(finding.Handler))
         {
-            if (await check(smaller) is { } found && found.Rule == finding.Rule)
+            var found = await check(smaller);
+            if (found is not null && found.Rule == finding.Rule)
                 return await ShrinkAsync(found, check);
         }
 
         return finding;
     }
 
-    private static IEnumerable<Handler> Smaller(Handler handler)
+    private static IEnumerable<Handler> GetSmallerVariants(Handler handler)
     {
-        foreach (var steps in Smaller(handler.Steps))
+        foreach (var steps in GetSmallerVariants(handler.Steps))
             yield return handler with { Steps = steps };
         foreach (var setting in Enum.GetValues<Settings>().Where(setting => setting != Settings.None && handler.Has(setting)))
             yield return handler with { Settings = handler.Settings & ~setting };
@@ -27,15 +28,15 @@ internal static class HandlerShrinker
             yield return handler with { Mapping = Mapping.Simple };
     }
 
-    private static IEnumerable<Step[]> Smaller(IReadOnlyList<Step> steps) =>
+    private static IEnumerable<Step[]> GetSmallerVariants(IReadOnlyList<Step> steps) =>
         steps.Select((_, index) => Replace(steps, index, []))
-            .Concat(steps.SelectMany((step, index) => Replacements(step).Select(others => Replace(steps, index, others))));
+            .Concat(steps.SelectMany((step, index) => GetReplacements(step).Select(others => Replace(steps, index, others))));
 
-    private static IEnumerable<IReadOnlyList<Step>> Replacements(Step step)
+    private static IEnumerable<IReadOnlyList<Step>> GetReplacements(Step step)
     {
         if (step.Body.Count > 0)
             yield return step.Body;
-        foreach (var body in Smaller(step.Body))
+        foreach (var body in GetSmallerVariants(step.Body))
             yield return [step with { Body = body }];
         if (step.Operation != Blocks.Commit && Blocks.Transactions.Contains(step.Operation))
             yield return [step with { Operation = Blocks.Commit }];

@@ -12,7 +12,7 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
 {
     private const int DefaultScenarios = 200;
 
-    private static readonly Fencing[] Ways = [Fencing.FencedAttribute, Fencing.OwnTransactions];
+    private static readonly Fencing[] FencingModes = [Fencing.FencedAttribute, Fencing.OwnTransactions];
 
     [Fact]
     [Tier.Campaign]
@@ -30,9 +30,10 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
             if (seed % 500 == 0)
                 TestContext.Current.TestOutputHelper!.WriteLine($"Seed {seed}, after {findings.Count} findings.");
             var plain = await runner.RunAsync(handler, new ExecutionMode(Fencing.None));
-            foreach (var fencing in Ways)
+            foreach (var fencing in FencingModes)
             {
-                if (await rules.CheckAsync(plain, handler, fencing, seed) is not { } finding)
+                var finding = await rules.CheckAsync(plain, handler, fencing, seed);
+                if (finding is null)
                     continue;
 
                 var shrunk = await HandlerShrinker.ShrinkAsync(finding, smaller => CheckAsync(smaller, fencing));
@@ -47,8 +48,11 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
         rules.FencedCommits.ShouldBeGreaterThanOrEqualTo(count / 4);
         rules.Rejections.ShouldBeGreaterThanOrEqualTo(count / 5);
 
-        async Task<Finding?> CheckAsync(Handler handler, Fencing fencing) =>
-            await rules.CheckAsync(await runner.RunAsync(handler, new ExecutionMode(Fencing.None)), handler, fencing, seed: null);
+        async Task<Finding?> CheckAsync(Handler handler, Fencing fencing)
+        {
+            var expected = await runner.RunAsync(handler, new ExecutionMode(Fencing.None));
+            return await rules.CheckAsync(expected, handler, fencing, seed: null);
+        }
     }
 
     /// <summary>Covers the code around a handler: late saves, background tasks, other connections, tenants, migrations and each kind of lock.</summary>
@@ -63,11 +67,15 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
         List<string> findings = [];
         foreach (var seed in Enumerable.Range(ReadSetting("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < maxFindings))
         {
-            if (await rules.CheckAsync(ScenarioGenerator.Generate(provider, seed), seed) is not { } breach)
+            var violation = await rules.CheckAsync(ScenarioGenerator.Generate(provider, seed), seed);
+            if (violation is null)
                 continue;
 
             // Each run of a scenario that deadlocks takes a full timeout, so set ORACLE_SHRINK=0 to survey many findings.
-            findings.Add($"ORACLE_SEED={seed} ORACLE_HANDLERS=1. {(ReadSetting("ORACLE_SHRINK", 1) == 0 ? breach : await rules.ShrinkAsync(breach))}");
+            if (ReadSetting("ORACLE_SHRINK", 1) != 0)
+                violation = await rules.ShrinkAsync(violation);
+
+            findings.Add($"ORACLE_SEED={seed} ORACLE_HANDLERS=1. {violation}");
             TestContext.Current.TestOutputHelper!.WriteLine(findings[^1]);
         }
 
@@ -83,7 +91,8 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
         rules.StoppedHolders.ShouldBeGreaterThanOrEqualTo(count / 4);
     }
 
-    internal static int ReadSetting(string variable, int defaultValue) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text) : defaultValue;
+    internal static int ReadSetting(string variable, int defaultValue) =>
+        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text) : defaultValue;
 }
 
 [Tier.Unit]

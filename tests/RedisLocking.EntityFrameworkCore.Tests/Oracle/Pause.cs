@@ -14,17 +14,17 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// <param name="secondHolder">The holder in the other process.</param>
 internal sealed class Pause(int? at, SecondHolder secondHolder)
 {
-    private readonly List<LockUse> _holds = [];
+    private readonly List<LockUse> _locks = [];
     private int _transactions;
-    private LockUse? _taken;
-    private string? _seen;
+    private LockUse? _contestedLock;
+    private string? _rowsSeenBySecondHolder;
 
     public int PausePoints { get; private set; }
 
     /// <summary>Gets a description of the pause point and its lock.</summary>
     public string? Moment { get; private set; }
 
-    /// <summary>Whether the second holder has read while the request was still under the lock.</summary>
+    /// <summary>Gets a value indicating whether the second holder has read while the request was still under the lock.</summary>
     public bool HasOvertaken { get; private set; }
 
     public string? Violation { get; private set; }
@@ -33,11 +33,14 @@ internal sealed class Pause(int? at, SecondHolder secondHolder)
 
     public async Task UnderLockAsync(int number, bool ownsTransaction, Func<Task> run)
     {
-        var hold = _holds.Find(held => held.Number == number) ?? new LockUse(number);
-        if (!_holds.Contains(hold))
-            _holds.Add(hold);
+        var lockUse = _locks.Find(held => held.Number == number);
+        if (lockUse is null)
+        {
+            lockUse = new LockUse(number);
+            _locks.Add(lockUse);
+        }
 
-        hold.Requests++;
+        lockUse.Requests++;
         try
         {
             Reach($"when lock{number} is granted");
@@ -46,14 +49,14 @@ internal sealed class Pause(int? at, SecondHolder secondHolder)
         catch when (ownsTransaction && _transactions > 0)
         {
             // The rollback to the handler's savepoint undoes its guards, and the transaction's earlier writes can still be committed.
-            _holds.Clear();
-            _taken = null;
+            _locks.Clear();
+            _contestedLock = null;
             throw;
         }
         finally
         {
-            hold.Requests--;
-            EndHolds();
+            lockUse.Requests--;
+            CompleteUnusedLocks();
         }
     }
 
@@ -67,57 +70,68 @@ internal sealed class Pause(int? at, SecondHolder secondHolder)
         finally
         {
             _transactions--;
-            EndHolds();
+            CompleteUnusedLocks();
         }
     }
 
-    public void OnCommand() => _holds.ForEach(hold => hold.HasSentCommand |= hold.Requests > 0);
+    public void OnCommand()
+    {
+        foreach (var lockUse in _locks)
+            lockUse.HasSentCommand |= lockUse.Requests > 0;
+    }
 
     public void AfterStep(Step step)
     {
         if (at is not null)
             LastStep = $"`{step}`{(step.Operation.End is null ? "" : " and its body")}";
-        if (_taken is not null && _seen is null)
-            Read(mayWait: false);
+        if (_contestedLock is not null && _rowsSeenBySecondHolder is null)
+            ReadAsSecondHolder(mayWait: false);
         Reach("between two steps");
     }
 
     public void Reach(string moment)
     {
-        foreach (var hold in _holds.Where(_ => PausePoints++ == at))
+        foreach (var lockUse in _locks)
         {
-            (_taken, Moment) = (hold, $"The holder of lock{hold.Number} is paused {moment}, after {LastStep}.");
-            Read(mayWait: false);
+            var isSelected = PausePoints == at;
+            PausePoints++;
+            if (!isSelected)
+                continue;
+
+            _contestedLock = lockUse;
+            Moment = $"The holder of lock{lockUse.Number} is paused {moment}, after {LastStep}.";
+            ReadAsSecondHolder(mayWait: false);
         }
     }
 
-    private void Read(bool mayWait)
+    private void ReadAsSecondHolder(bool mayWait)
     {
         try
         {
-            _seen = secondHolder.TryRead(_taken!.Number, mayWait);
-            HasOvertaken = _seen is not null && !mayWait;
+            _rowsSeenBySecondHolder = secondHolder.TryRead(_contestedLock!.Number, mayWait);
+            HasOvertaken = _rowsSeenBySecondHolder is not null && !mayWait;
         }
         catch (Exception failure)
         {
-            (Violation, _taken) = ($"The second holder has failed: {Outcome.Describe(failure)}", null);
+            Violation = $"The second holder has failed: {Outcome.Describe(failure)}";
+            _contestedLock = null;
         }
     }
 
-    private void EndHolds()
+    private void CompleteUnusedLocks()
     {
         if (_transactions > 0)
             return;
 
-        _holds.RemoveAll(hold => hold.Requests == 0);
-        if (_taken is not { Requests: 0 } ended)
+        _locks.RemoveAll(lockUse => lockUse.Requests == 0);
+        if (_contestedLock is not { Requests: 0 } completed)
             return;
 
-        if (_seen is null)
-            Read(mayWait: true);
-        else if (ended.HasSentCommand)
-            Violation = Run.CompareRows(_seen, secondHolder.Shop.ReadRows());
-        _taken = null;
+        if (_rowsSeenBySecondHolder is null)
+            ReadAsSecondHolder(mayWait: true);
+        else if (completed.HasSentCommand)
+            Violation = Run.CompareRows(_rowsSeenBySecondHolder, secondHolder.Shop.ReadRows());
+        _contestedLock = null;
     }
 
     private sealed class LockUse(int number)

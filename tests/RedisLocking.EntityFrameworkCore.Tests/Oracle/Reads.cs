@@ -11,7 +11,8 @@ internal static class Reads
     public static Operation InSecondContext { get; } = new("second.Items.AsNoTracking().SingleOrDefault~(#)", async call =>
     {
         await using var second = call.Request.NewContext();
-        return (await call.ListAsync(call.Row(second.Items.AsNoTracking()))).SingleOrDefault();
+        var items = await call.ListAsync(call.Row(second.Items.AsNoTracking()));
+        return items.SingleOrDefault();
     });
 
     public static Operation Connection { get; } = new(
@@ -29,9 +30,15 @@ internal static class Reads
         new("item# = db.Items.FromSql(\"SELECT * FROM items\").SingleOrDefault~(#)", async call =>
             await call.LoadAsync(call.Db.Items.FromSql($"SELECT * FROM items"))),
         new("db.Set<StockLine>().FromSql(\"SELECT id, stock FROM items\").ToList~()", async call =>
-            (await call.ListAsync(call.Db.Set<StockLine>().FromSql($"SELECT id, stock FROM items"))).Count),
+        {
+            var lines = await call.ListAsync(call.Db.Set<StockLine>().FromSql($"SELECT id, stock FROM items"));
+            return lines.Count;
+        }),
         new("_ = (item#.Sales.Count, item#.Seller?.IsBlocked)", async call =>
-            await call.ItemAsync() is { } item ? (item.Sales.Count, item.Seller?.IsBlocked) : null),
+        {
+            var item = await call.ItemAsync();
+            return item is null ? null : (item.Sales.Count, item.Seller?.IsBlocked);
+        }),
         new("foreach (var seller in db.Sellers.AsNoTracking()) db.Sales.Count~()", CountInLoopAsync),
     ];
 

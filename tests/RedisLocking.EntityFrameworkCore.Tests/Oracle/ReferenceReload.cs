@@ -6,14 +6,15 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// <summary>Models the reload of a guard as <see cref="AllowedDifferences"/> describes it. It preserves changes that EF Core hasn't detected.</summary>
 internal sealed class ReferenceReload
 {
-    private readonly HashSet<object> _ownValues = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<object> _itemsWithUndetectedTags = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<Item> _missing = [];
 
     public void Track(Call call)
     {
-        if (call.Step.Operation == Changes.TagInPlace && call.Db.Mapping is Mapping.SoftDeleteAndNoComparer or Mapping.ChangeTrackingProxies
-            && call.Request.Variables.GetValueOrDefault(call.Number) is { } item)
-            _ownValues.Add(item);
+        var isUndetectedChange = call.Step.Operation == Changes.TagInPlace
+            && call.Db.Mapping is Mapping.SoftDeleteAndNoComparer or Mapping.ChangeTrackingProxies;
+        if (isUndetectedChange && call.Request.Variables.GetValueOrDefault(call.Number) is { } item)
+            _itemsWithUndetectedTags.Add(item);
     }
 
     /// <summary>Detaches an item whose row was deleted or hidden at a reload, or whose reload might have failed, so that its key can be reused.</summary>
@@ -32,7 +33,7 @@ internal sealed class ReferenceReload
         foreach (var entry in db.ChangeTracker.Entries().Where(entry => entry.State is EntityState.Added or EntityState.Deleted).ToList())
             entry.State = EntityState.Detached;
         _missing.UnionWith(db.ChangeTracker.Entries<Item>().Select(entry => entry.Entity));
-        _ownValues.Clear();
+        _itemsWithUndetectedTags.Clear();
         try
         {
             Run(db, dropsChanges: true);
@@ -52,7 +53,7 @@ internal sealed class ReferenceReload
         }
     }
 
-    private static object? Comparable(object? value) => value is List<string> tags ? string.Join(' ', tags) : value;
+    private static object? ToComparable(object? value) => value is List<string> tags ? string.Join(' ', tags) : value;
 
     private void Reload(EntityEntry entry, bool dropsChanges)
     {
@@ -73,8 +74,9 @@ internal sealed class ReferenceReload
         var properties = entry.Properties.Concat(entry.ComplexProperties.SelectMany(complex => complex.Properties));
         foreach (var property in properties.Where(property => !property.Metadata.IsKey()))
         {
-            var isCurrent = Equals(Comparable(hasOriginals ? property.OriginalValue : property.CurrentValue), Comparable(stored[property.Metadata]));
-            if ((isCurrent && !dropsChanges) || (property.Metadata.Name == nameof(Item.Tags) && _ownValues.Contains(entry.Entity)))
+            var isCurrent = Equals(ToComparable(hasOriginals ? property.OriginalValue : property.CurrentValue), ToComparable(stored[property.Metadata]));
+            var hasUndetectedChange = property.Metadata.Name == nameof(Item.Tags) && _itemsWithUndetectedTags.Contains(entry.Entity);
+            if ((isCurrent && !dropsChanges) || hasUndetectedChange)
                 continue;
 
             property.CurrentValue = stored[property.Metadata];

@@ -7,53 +7,53 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// <summary>Models a nested transaction as <see cref="AllowedDifferences"/> describes it. Plain EF Core would throw instead.</summary>
 internal sealed class ReferenceSavepoint : IDbContextTransaction, IInfrastructure<DbTransaction>
 {
-    private readonly IDbContextTransaction _around;
+    private readonly IDbContextTransaction _outer;
     private readonly string _name;
-    private bool _hasEnded;
+    private bool _isCompleted;
 
-    public ReferenceSavepoint(IDbContextTransaction around, string name)
+    public ReferenceSavepoint(IDbContextTransaction outer, string name)
     {
-        _around = around;
+        _outer = outer;
         _name = name;
-        around.CreateSavepoint(name);
+        outer.CreateSavepoint(name);
     }
 
-    public Guid TransactionId => _around.TransactionId;
+    public Guid TransactionId => _outer.TransactionId;
 
-    public DbTransaction Instance => _around.GetDbTransaction();
+    public DbTransaction Instance => _outer.GetDbTransaction();
 
-    public void Commit() => _hasEnded = true;
+    public void Commit() => _isCompleted = true;
 
     public void Rollback() => Dispose();
 
-    public void CreateSavepoint(string name) => _around.CreateSavepoint(name);
+    public void CreateSavepoint(string name) => _outer.CreateSavepoint(name);
 
-    public void ReleaseSavepoint(string name) => _around.ReleaseSavepoint(name);
+    public void ReleaseSavepoint(string name) => _outer.ReleaseSavepoint(name);
 
-    public void RollbackToSavepoint(string name) => _around.RollbackToSavepoint(name);
+    public void RollbackToSavepoint(string name) => _outer.RollbackToSavepoint(name);
 
     public void Dispose()
     {
-        if (!_hasEnded)
+        if (!_isCompleted)
             RollbackToSavepoint(_name);
-        _hasEnded = true;
+        _isCompleted = true;
     }
 
-    public Task CommitAsync(CancellationToken cancellationToken = default) => Done(Commit);
+    public Task CommitAsync(CancellationToken cancellationToken = default) => RunSynchronously(Commit);
 
-    public Task RollbackAsync(CancellationToken cancellationToken = default) => Done(Rollback);
+    public Task RollbackAsync(CancellationToken cancellationToken = default) => RunSynchronously(Rollback);
 
-    public Task CreateSavepointAsync(string name, CancellationToken cancellationToken = default) => Done(() => CreateSavepoint(name));
+    public Task CreateSavepointAsync(string name, CancellationToken cancellationToken = default) => RunSynchronously(() => CreateSavepoint(name));
 
-    public Task ReleaseSavepointAsync(string name, CancellationToken cancellationToken = default) => Done(() => ReleaseSavepoint(name));
+    public Task ReleaseSavepointAsync(string name, CancellationToken cancellationToken = default) => RunSynchronously(() => ReleaseSavepoint(name));
 
-    public Task RollbackToSavepointAsync(string name, CancellationToken cancellationToken = default) => Done(() => RollbackToSavepoint(name));
+    public Task RollbackToSavepointAsync(string name, CancellationToken cancellationToken = default) => RunSynchronously(() => RollbackToSavepoint(name));
 
-    public ValueTask DisposeAsync() => new(Done(Dispose));
+    public ValueTask DisposeAsync() => new(RunSynchronously(Dispose));
 
-    private static Task Done(Action act)
+    private static Task RunSynchronously(Action action)
     {
-        act();
+        action();
         return Task.CompletedTask;
     }
 }

@@ -4,13 +4,13 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>Runs the steps of a handler in one scope, and records the outcome of each.</summary>
-internal sealed class Request(Handler handler, ExecutionMode way, IServiceProvider scope, Shop shop, Pause pause)
+internal sealed class Request(Handler handler, ExecutionMode mode, IServiceProvider scope, Shop shop, Pause pause)
 {
     private readonly HashSet<Step> _failedOnce = new(ReferenceEqualityComparer.Instance);
     private int _savepoints;
     private int _lockDepth;
 
-    public ExecutionMode Way => way;
+    public ExecutionMode Way => mode;
 
     public IServiceProvider Scope => scope;
 
@@ -22,7 +22,7 @@ internal sealed class Request(Handler handler, ExecutionMode way, IServiceProvid
 
     public Dictionary<int, Item?> Variables { get; } = [];
 
-    /// <summary>Gets or sets the innermost transaction that the handler has begun.</summary>
+    /// <summary>Gets or sets the innermost transaction that the handler has started.</summary>
     public IDbContextTransaction? Transaction { get; set; }
 
     public static bool IsInScope => System.Transactions.Transaction.Current is not null;
@@ -38,13 +38,13 @@ internal sealed class Request(Handler handler, ExecutionMode way, IServiceProvid
     /// <summary>Gets the number of outermost locks that have been requested.</summary>
     public int OuterLocks { get; private set; }
 
-    /// <summary>The exception of a <c>[Fenced]</c> request that is not nested.</summary>
+    /// <summary>Gets the exception of a <c>[Fenced]</c> request that isn't nested.</summary>
     public Exception? FencedFailure { get; private set; }
 
     /// <summary>Gets or sets whether the remaining steps are skipped. Open blocks still complete, so a transaction around the lock tries to commit.</summary>
     public bool SkipsRemainingSteps { get; set; }
 
-    /// <summary>The rows after a <c>[Fenced]</c> handler has committed through the driver.</summary>
+    /// <summary>Gets the rows as they were after a <c>[Fenced]</c> handler committed through the driver.</summary>
     public string? RowsOfEarlyCommit { get; private set; }
 
     public async Task RunAsync()
@@ -58,21 +58,24 @@ internal sealed class Request(Handler handler, ExecutionMode way, IServiceProvid
     public async Task RunBodyAsync(Step block)
     {
         await RunAsync(block.Body);
-        way.AfterBody(new Call(this, block));
+        mode.AfterBody(new Call(this, block));
     }
 
     public async Task LockAsync(Call call)
     {
-        var isNested = _lockDepth++ > 0;
-        var ownsTransaction = way.OwnsTransaction && !isNested;
-        OuterLocks += isNested ? 0 : 1;
+        var isNested = _lockDepth > 0;
+        var ownsTransaction = mode.OwnsTransaction && !isNested;
+        _lockDepth++;
+        if (!isNested)
+            OuterLocks++;
         try
         {
-            await pause.UnderLockAsync(call.Number, ownsTransaction, () => way.LockAsync(call, isNested));
+            await pause.UnderLockAsync(call.Number, ownsTransaction, () => mode.LockAsync(call, isNested));
         }
         catch (Exception failure) when (ownsTransaction)
         {
-            (FencedFailure, SkipsRemainingSteps) = (failure, true);
+            FencedFailure = failure;
+            SkipsRemainingSteps = true;
         }
         finally
         {
@@ -84,8 +87,11 @@ internal sealed class Request(Handler handler, ExecutionMode way, IServiceProvid
     {
         pause.Reach("before a command");
         pause.OnCommand();
-        if (!isQuery && FailingStep is { } step && _failedOnce.Add(step))
-            throw new InjectedFault(way.RetriesFaults);
+        if (isQuery || FailingStep is not { } step)
+            return;
+
+        if (_failedOnce.Add(step))
+            throw new InjectedFault(mode.RetriesFaults);
     }
 
     public OracleDb NewContext()
@@ -95,9 +101,17 @@ internal sealed class Request(Handler handler, ExecutionMode way, IServiceProvid
         return second;
     }
 
-    public void OnCommitWithoutEf() => RowsOfEarlyCommit ??= way.OwnsTransaction && _lockDepth > 0 ? shop.ReadRows() : null;
+    public void OnCommitWithoutEf()
+    {
+        if (mode.OwnsTransaction && _lockDepth > 0)
+            RowsOfEarlyCommit ??= shop.ReadRows();
+    }
 
-    public string NewSavepointName() => $"own{++_savepoints}";
+    public string NewSavepointName()
+    {
+        _savepoints++;
+        return $"own{_savepoints}";
+    }
 
     public void Clear()
     {
@@ -109,14 +123,15 @@ internal sealed class Request(Handler handler, ExecutionMode way, IServiceProvid
     {
         foreach (var step in steps.TakeWhile(_ => !SkipsRemainingSteps))
         {
-            var tracked = way.Fencing == Fencing.FencedAttribute ? TrackedItems() : [];
+            var tracked = mode.Fencing == Fencing.FencedAttribute ? GetTrackedItemIds() : [];
             try
             {
-                Outcomes.Add(new Outcome(step, (await way.RunAsync(new Call(this, step)))?.ToString(), null) { Tracked = tracked });
+                var value = await mode.RunAsync(new Call(this, step));
+                Outcomes.Add(new Outcome(step, value?.ToString(), Failure: null) { Tracked = tracked });
             }
             catch (Exception failure)
             {
-                Outcomes.Add(new Outcome(step, null, failure) { Tracked = tracked });
+                Outcomes.Add(new Outcome(step, Value: null, failure) { Tracked = tracked });
                 throw;
             }
             finally
@@ -126,7 +141,7 @@ internal sealed class Request(Handler handler, ExecutionMode way, IServiceProvid
         }
     }
 
-    private int[] TrackedItems()
+    private int[] GetTrackedItemIds()
     {
         Db.ChangeTracker.AutoDetectChangesEnabled = false;
         int[] ids = [.. Db.ChangeTracker.Entries<Item>().Where(entry => entry.State != EntityState.Detached).Select(entry => entry.Entity.Id)];
@@ -141,9 +156,12 @@ internal sealed class Request(Handler handler, ExecutionMode way, IServiceProvid
             db.Database.SetConnectionString(shop.Database.ConnectionString);
         db.ChangeTracker.AutoDetectChangesEnabled = !handler.Has(Settings.NoAutoDetectChanges);
         db.Database.AutoSavepointsEnabled = !handler.Has(Settings.NoAutoSavepoints);
-        db.Database.AutoTransactionBehavior = handler.Has(Settings.AutoTransactionsNever) ? AutoTransactionBehavior.Never
-            : handler.Has(Settings.AutoTransactionsAlways) ? AutoTransactionBehavior.Always
-            : AutoTransactionBehavior.WhenNeeded;
+        if (handler.Has(Settings.AutoTransactionsNever))
+            db.Database.AutoTransactionBehavior = AutoTransactionBehavior.Never;
+        else if (handler.Has(Settings.AutoTransactionsAlways))
+            db.Database.AutoTransactionBehavior = AutoTransactionBehavior.Always;
+        else
+            db.Database.AutoTransactionBehavior = AutoTransactionBehavior.WhenNeeded;
         return db;
     }
 }

@@ -10,7 +10,7 @@ internal sealed class Rules(Runner runner)
     /// </summary>
     public int FencedCommits { get; private set; }
 
-    /// <summary>How many paused holders have failed because a second holder had read.</summary>
+    /// <summary>Gets the number of paused holders that have failed because a second holder had read.</summary>
     public int Rejections { get; private set; }
 
     /// <summary>Returns the first rule that the handler violates, or null.</summary>
@@ -24,19 +24,24 @@ internal sealed class Rules(Runner runner)
         if (fencing == Fencing.OwnTransactions && FailsByOldSnapshot(alone))
             return null;
 
-        var difference = fencing == Fencing.FencedAttribute
-            ? await AllowedDifferences.FindOtherAsync(runner, handler, alone, plain)
-            : alone.Compare(plain) is null ? null : alone.Compare(await runner.RunAsync(handler, new DetectsAtEndOfLock()));
+        var difference = await FindDifferenceAsync(alone, plain, handler, fencing);
         if (difference is not null)
             return new Finding(handler, fencing, "Alone, it differs from plain EF Core.", difference);
         if (alone.HeldLocks.Count > 0)
             return new Finding(handler, fencing, "Alone, it leaves a lock held.", string.Join(", ", alone.HeldLocks));
 
-        FencedCommits += fencing == Fencing.FencedAttribute && alone.Request is { OuterLocks: > 0, FencedFailure: null } ? 1 : 0;
-        var chances = Enumerable.Range(0, alone.Request.Pause.PausePoints);
-        foreach (var chance in seed is { } chosen ? chances.Where(chance => chance == chosen % alone.Request.Pause.PausePoints) : chances)
+        if (fencing == Fencing.FencedAttribute && alone.Request is { OuterLocks: > 0, FencedFailure: null })
+            FencedCommits++;
+
+        var pausePointCount = alone.Request.Pause.PausePoints;
+        var pausePoints = Enumerable.Range(0, pausePointCount);
+        if (seed is { } chosen)
+            pausePoints = pausePoints.Where(point => point == chosen % pausePointCount);
+
+        foreach (var pausePoint in pausePoints)
         {
-            if (await CheckPausedAsync(alone, handler, fencing, chance) is { } finding)
+            var finding = await CheckPausedAsync(alone, handler, fencing, pausePoint);
+            if (finding is not null)
                 return finding;
         }
 
@@ -48,13 +53,29 @@ internal sealed class Rules(Runner runner)
         failure is LockLostException || Outcome.Causes(failure).Any(cause => cause is DbException { SqlState: "40001" });
 
     // A snapshot also fails if the request's own second context has recorded the token since. If that context has locked the row, the failure is a timeout.
-    private static bool FailsByOldSnapshot(Run alone) => alone.Outcomes.Exists(outcome => outcome.Step.Operation == Blocks.RepeatableRead)
-        && alone.Outcomes.SkipWhile(outcome => outcome.Step.Operation != Reads.InSecondContext).SelectMany(outcome => Outcome.Causes(outcome.Failure))
-            .Any(cause => cause is DbException { SqlState: "40001" or "55P03" });
-
-    private async Task<Finding?> CheckPausedAsync(Run alone, Handler handler, Fencing fencing, int chance)
+    private static bool FailsByOldSnapshot(Run alone)
     {
-        var paused = await runner.RunAsync(handler, new ExecutionMode(fencing), chance);
+        var usesSnapshot = alone.Outcomes.Exists(outcome => outcome.Step.Operation == Blocks.RepeatableRead);
+        return usesSnapshot && alone.Outcomes
+            .SkipWhile(outcome => outcome.Step.Operation != Reads.InSecondContext)
+            .SelectMany(outcome => Outcome.Causes(outcome.Failure))
+            .Any(cause => cause is DbException { SqlState: "40001" or "55P03" });
+    }
+
+    private async Task<string?> FindDifferenceAsync(Run alone, Run plain, Handler handler, Fencing fencing)
+    {
+        if (fencing == Fencing.FencedAttribute)
+            return await AllowedDifferences.FindOtherAsync(runner, handler, alone, plain);
+        if (alone.Compare(plain) is null)
+            return null;
+
+        var expected = await runner.RunAsync(handler, new DetectsAtEndOfLock());
+        return alone.Compare(expected);
+    }
+
+    private async Task<Finding?> CheckPausedAsync(Run alone, Handler handler, Fencing fencing, int pausePoint)
+    {
+        var paused = await runner.RunAsync(handler, new ExecutionMode(fencing), pausePoint);
         var moment = paused.Request.Pause.Moment;
         if (paused.Request.Pause.Violation is { } violation)
             return new Finding(handler, fencing, "The second holder has not seen the last write of the first.", $"{moment}\n{violation}");

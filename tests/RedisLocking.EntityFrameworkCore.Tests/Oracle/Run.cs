@@ -31,7 +31,7 @@ internal sealed record Run(Request Request, Exception? Failure, string Rows, IRe
 /// <summary>Represents the result of a step. A block completes after its body.</summary>
 internal sealed record Outcome(Step Step, string? Value, Exception? Failure)
 {
-    /// <summary>The items that a run with <c>[Fenced]</c> tracked before the step.</summary>
+    /// <summary>Gets the IDs of the items that a run with <c>[Fenced]</c> tracked before the step.</summary>
     public int[] Tracked { get; init; } = [];
 
     public static IEnumerable<Exception> Causes(Exception? failure)

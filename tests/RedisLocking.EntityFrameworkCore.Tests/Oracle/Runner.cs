@@ -7,17 +7,22 @@ internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
 {
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    private readonly Applications _first = new(main.Database, Start), _second = new(main.Database, Start.AddDays(1));
-    private (Handler? Handler, ExecutionMode? Way) _lastRun;
+    private readonly Applications _first = new(main.Database, Start);
+    private readonly Applications _second = new(main.Database, Start.AddDays(1));
+    private (Handler? Handler, ExecutionMode? Mode) _lastRun;
 
-    public static async Task<Runner> StartAsync(Databases databases, Provider provider) =>
-        new(await Shop.CreateAsync(databases, provider), await Shop.CreateAsync(databases, provider));
+    public static async Task<Runner> StartAsync(Databases databases, Provider provider)
+    {
+        var mainShop = await Shop.CreateAsync(databases, provider);
+        var tenantShop = await Shop.CreateAsync(databases, provider);
+        return new Runner(mainShop, tenantShop);
+    }
 
     /// <summary>Runs a handler once.</summary>
     /// <param name="handler">The handler.</param>
-    /// <param name="way">The kind of fence to run it with.</param>
+    /// <param name="mode">The kind of fence to run it with.</param>
     /// <param name="pauseAt">The pause point at which a second holder arrives, or null to run the handler alone.</param>
-    public async Task<Run> RunAsync(Handler handler, ExecutionMode way, int? pauseAt = null)
+    public async Task<Run> RunAsync(Handler handler, ExecutionMode mode, int? pauseAt = null)
     {
         var shop = handler.Has(Settings.DatabaseOfTenant) ? tenant : main;
         try
@@ -26,14 +31,14 @@ internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
         }
         catch (DbException timeout)
         {
-            throw new InvalidOperationException($"A run has left a transaction open. The last was {_lastRun.Way?.Fencing}:\n{_lastRun.Handler}", timeout);
+            throw new InvalidOperationException($"A run has left a transaction open. The last was {_lastRun.Mode?.Fencing}:\n{_lastRun.Handler}", timeout);
         }
 
-        _lastRun = (handler, way);
-        var secondHolder = new SecondHolder(() => _second.Get(way.Fencing, Mapping.Simple, Settings.PooledContexts), way.Fencing, shop);
+        _lastRun = (handler, mode);
+        var secondHolder = new SecondHolder(() => _second.Get(mode.Fencing, Mapping.Simple, Settings.PooledContexts), mode.Fencing, shop);
 
-        var scope = _first.Get(way.Fencing, handler.Mapping, handler.Settings).CreateAsyncScope();
-        var request = new Request(handler, way, scope.ServiceProvider, shop, new Pause(pauseAt, secondHolder));
+        var scope = _first.Get(mode.Fencing, handler.Mapping, handler.Settings).CreateAsyncScope();
+        var request = new Request(handler, mode, scope.ServiceProvider, shop, new Pause(pauseAt, secondHolder));
         var failure = await Record.ExceptionAsync(async () =>
         {
             await using (scope)

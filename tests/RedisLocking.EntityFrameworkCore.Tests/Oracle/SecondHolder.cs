@@ -7,7 +7,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 internal sealed class SecondHolder(Func<IServiceProvider> application, Fencing fencing, Shop shop)
 {
     // The leases and the TransactionScope of the first holder must not flow into it.
-    private readonly ExecutionContext _outside = ExecutionContext.Capture()!;
+    private readonly ExecutionContext _outerContext = ExecutionContext.Capture()!;
 
     public Shop Shop => shop;
 
@@ -18,7 +18,7 @@ internal sealed class SecondHolder(Func<IServiceProvider> application, Fencing f
             return null;
 
         Task<string?> reading = null!;
-        ExecutionContext.Run(_outside, _ => reading = TryReadAsync(number, mayWait), null);
+        ExecutionContext.Run(_outerContext, _ => reading = TryReadAsync(number, mayWait), state: null);
         return reading.GetAwaiter().GetResult();
     }
 

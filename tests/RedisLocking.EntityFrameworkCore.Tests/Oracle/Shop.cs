@@ -7,7 +7,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// <summary>Represents a database with the oracle's tables, and a connection to it that no request uses.</summary>
 internal sealed class Shop : IAsyncDisposable
 {
-    private const string Start = """
+    private const string ResetSql = """
         DELETE FROM sales; DELETE FROM items; DELETE FROM sellers; DELETE FROM lock_fence;
         INSERT INTO sellers (id, is_blocked) VALUES (1, '0'), (2, '1');
         INSERT INTO items (id, stock, deleted_at, tags, width, seller_id)
@@ -15,23 +15,26 @@ internal sealed class Shop : IAsyncDisposable
         INSERT INTO sales (item_id, amount) VALUES (1, 1);
         """;
 
-    private const string OldFences = """
+    private const string InsertOldFencesSql = """
         INSERT INTO lock_fence (resource, token, lease_id, guarded_at)
         VALUES ('lock1', 1, 'old', '2020-01-01'), ('lock2', 1, 'old', '2020-01-01'), ('lock3', 1, 'old', '2020-01-01');
         """;
 
     // The keys of sales are omitted, because a sequence isn't rolled back.
-    private const string Rows = "SELECT * FROM items ORDER BY id; SELECT item_id, amount FROM sales ORDER BY 1, 2; SELECT * FROM sellers ORDER BY id";
+    private const string ReadRowsSql = "SELECT * FROM items ORDER BY id; SELECT item_id, amount FROM sales ORDER BY 1, 2; SELECT * FROM sellers ORDER BY id";
 
     private readonly DbConnection _connection;
-    private readonly DbCommand _start, _startWithFences, _rows;
+    private readonly DbCommand _resetCommand;
+    private readonly DbCommand _resetWithFencesCommand;
+    private readonly DbCommand _readRowsCommand;
 
     private Shop(TestDatabase database)
     {
         Database = database;
         _connection = Drivers.Connect(database.Provider, database.ConnectionString);
-        (_start, _startWithFences) = (Command($"{database.Begin}; {Start} COMMIT"), Command($"{database.Begin}; {Start} {OldFences} COMMIT"));
-        _rows = Command(Rows);
+        _resetCommand = Command($"{database.Begin}; {ResetSql} COMMIT");
+        _resetWithFencesCommand = Command($"{database.Begin}; {ResetSql} {InsertOldFencesSql} COMMIT");
+        _readRowsCommand = Command(ReadRowsSql);
     }
 
     public TestDatabase Database { get; }
@@ -40,7 +43,12 @@ internal sealed class Shop : IAsyncDisposable
     {
         // Nothing else runs during a request, so a request that waits for a database lock has deadlocked. One second is SQLite's minimum timeout.
         var database = await databases.NewAsync(provider);
-        var timeout = provider switch { Provider.Sqlite => ";Default Timeout=1", Provider.PostgreSql => ";Options=-c lock_timeout=1000", _ => "" };
+        var timeout = provider switch
+        {
+            Provider.Sqlite => ";Default Timeout=1",
+            Provider.PostgreSql => ";Options=-c lock_timeout=1000",
+            _ => "",
+        };
         var shop = new Shop(database with { ConnectionString = database.ConnectionString + timeout });
         var options = new DbContextOptionsBuilder<OracleDb>();
         Applications.Configure(options, shop.Database, new ShopModel(Mapping.JsonAndConcurrencyToken, HasLockingTables: true), retries: false);
@@ -53,13 +61,13 @@ internal sealed class Shop : IAsyncDisposable
         return shop;
     }
 
-    public void Reset(bool withFences) => (withFences ? _startWithFences : _start).ExecuteNonQuery();
+    public void Reset(bool withFences) => (withFences ? _resetWithFencesCommand : _resetCommand).ExecuteNonQuery();
 
-    /// <summary>The committed rows, as text.</summary>
+    /// <summary>Returns the committed rows as text.</summary>
     public string ReadRows()
     {
         var text = new StringBuilder();
-        using var reader = _rows.ExecuteReader();
+        using var reader = _readRowsCommand.ExecuteReader();
         foreach (var table in (string[])["items", "sales", "sellers"])
         {
             text.Append(table).Append(':');
@@ -70,7 +78,8 @@ internal sealed class Shop : IAsyncDisposable
                 text.Append(" (").AppendJoin(", ", values).Append(')');
             }
 
-            text.Append(reader.NextResult() ? "; " : "");
+            if (reader.NextResult())
+                text.Append("; ");
         }
 
         return text.ToString();
@@ -81,7 +90,7 @@ internal sealed class Shop : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var owned in (IAsyncDisposable[])[_start, _startWithFences, _rows, _connection])
+        foreach (var owned in (IAsyncDisposable[])[_resetCommand, _resetWithFencesCommand, _readRowsCommand, _connection])
             await owned.DisposeAsync();
     }
 

@@ -11,9 +11,11 @@ internal static class Writes
     public static Operation Save { get; } = new("db.SaveChanges~()", call => call.SaveAsync(call.Db));
 
     public static Operation Buy { get; } =
-        new("db.Items.Where(#).ExecuteUpdate~(Stock - 1)", call => SetAsync(call, call.Row(call.Db.Items), item => item.Stock, item => item.Stock - 1));
+        new("db.Items.Where(#).ExecuteUpdate~(Stock - 1)", call =>
+            SetAsync(call, call.Row(call.Db.Items), item => item.Stock, item => item.Stock - 1));
 
-    public static Operation BuyInSecondContext { get; } = new("if (not in own transaction) { second.Items.Single~(#).Stock--; second.SaveChanges~() }", BuyInSecondContextAsync);
+    public static Operation BuyInSecondContext { get; } =
+        new("if (not in own transaction) { second.Items.Single~(#).Stock--; second.SaveChanges~() }", BuyInSecondContextAsync);
 
     /// <summary>Gets the writes that bypass the change tracker.</summary>
     public static Operation[] Direct { get; } =
@@ -26,9 +28,13 @@ internal static class Writes
         Sql(BuySql + "#"),
         Sql("UPDATE items SET deleted_at = '2030-01-01' WHERE id = #"),
         new("db.Database.SqlQuery<int>(\"INSERT INTO sales … RETURNING amount\").ToList~()", async call =>
-            (await call.ListAsync(call.Db.Database.SqlQueryRaw<int>(call.Db.Database.IsSqlServer()
+        {
+            var sql = call.Db.Database.IsSqlServer()
                 ? "INSERT INTO sales (item_id, amount) OUTPUT inserted.amount VALUES (9, 7)"
-                : "INSERT INTO sales (item_id, amount) VALUES (9, 7) RETURNING amount"))).Single()),
+                : "INSERT INTO sales (item_id, amount) VALUES (9, 7) RETURNING amount";
+            var amounts = await call.ListAsync(call.Db.Database.SqlQueryRaw<int>(sql));
+            return amounts.Single();
+        }),
         new($"if (in own transaction) connection.Execute~(\"{BuySql}#\", transaction.GetDbTransaction())", BuyWithoutEfAsync),
         new("if (in own transaction) { second.UseTransaction~(transaction.GetDbTransaction()); second.Items.Single~(#).Stock--; second.SaveChanges~() }",
             JoinAsync),
@@ -44,7 +50,9 @@ internal static class Writes
     ];
 
     private static Operation Sql(string sql) => new($"db.Database.ExecuteSqlRaw~(\"{sql}\")", call =>
-        call.EitherAsync(() => call.Db.Database.ExecuteSqlRaw(call.Step.Fill(sql)), () => call.Db.Database.ExecuteSqlRawAsync(call.Step.Fill(sql))));
+        call.EitherAsync(
+            () => call.Db.Database.ExecuteSqlRaw(call.Step.Fill(sql)),
+            () => call.Db.Database.ExecuteSqlRawAsync(call.Step.Fill(sql))));
 
     private static Operation WithFault(Operation write) => new($"{write.Code} /* its first command fails once, with a transient error */", async call =>
     {
@@ -70,7 +78,8 @@ internal static class Writes
             return "skipped";
 
         await using var command = call.Db.Database.GetDbConnection().CreateCommand();
-        (command.Transaction, command.CommandText) = (transaction.GetDbTransaction(), BuySql + call.Number);
+        command.Transaction = transaction.GetDbTransaction();
+        command.CommandText = BuySql + call.Number;
         return await call.EitherAsync(command.ExecuteNonQuery, command.ExecuteNonQueryAsync);
     }
 

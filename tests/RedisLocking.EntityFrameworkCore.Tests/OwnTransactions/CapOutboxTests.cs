@@ -55,7 +55,10 @@ public sealed class CapOutboxTests(Databases databases) : LockedShopTest(databas
     private async Task<IHost> StartAsync()
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddSingleton<ILoggerFactory>(Log).AddInMemoryLocking().AddDbContext<ShopDb>(Database.Configure)
+        builder.Services
+            .AddSingleton<ILoggerFactory>(Log)
+            .AddInMemoryLocking()
+            .AddDbContext<ShopDb>(Database.Configure)
             .AddFencing<ShopDb>(options => options.GuardOwnTransactions = true)
             .AddCap(cap => cap.UsePostgreSql(Database.ConnectionString).RegisterExtension(_broker));
         var host = builder.Build();

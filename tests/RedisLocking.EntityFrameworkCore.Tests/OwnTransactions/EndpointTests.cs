@@ -48,17 +48,26 @@ public sealed class EndpointTests(Databases databases) : LockedShopTest(database
         var isFreeAtEnd = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         var status = await PostAsync(
-            async db => (await db.Products.SingleAsync(row => row.Id == Id)).Stock-- > 0 ? Results.NoContent() : Results.Conflict(),
+            async db =>
+            {
+                var product = await db.Products.SingleAsync(row => row.Id == Id);
+                var isInStock = product.Stock > 0;
+                product.Stock--;
+                return isInStock ? Results.NoContent() : Results.Conflict();
+            },
             async (context, next) =>
             {
                 locks = context.RequestServices.GetRequiredService<ILockProvider>();
                 await next(context);
                 context.Response.OnStarting(async () => isFreeAtEnd.SetResult(await IsFreeAsync(locks)));
                 (await IsFreeAsync(locks)).ShouldBeFalse();
-                await (saves ? context.RequestServices.GetRequiredService<ShopDb>().SaveChangesAsync() : Task.CompletedTask);
+                if (saves)
+                    await context.RequestServices.GetRequiredService<ShopDb>().SaveChangesAsync();
             });
 
-        (status, await isFreeAtEnd.Task).ShouldBe((HttpStatusCode.NoContent, true));
+        var wasFreeAtEnd = await isFreeAtEnd.Task;
+        status.ShouldBe(HttpStatusCode.NoContent);
+        wasFreeAtEnd.ShouldBeTrue();
         await StockShouldBeAsync(saves ? 99 : 100);
     }
 

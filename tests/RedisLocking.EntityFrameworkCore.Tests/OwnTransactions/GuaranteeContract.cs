@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>The guarantee of <c>AddFence</c> for multiple contexts, pending changes, and reads after the commit.</summary>
+/// <summary>Tests the guarantee of <c>AddFence</c> for multiple contexts, pending changes, and reads after the commit.</summary>
 public abstract class GuaranteeContract(Databases databases, Provider provider) : LockedShopTest(databases, provider)
 {
     private ModuleDb Module => Scope.GetRequiredService<ModuleDb>();
@@ -61,7 +61,12 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     {
         Start();
 
-        await LockedAsync(() => Task.FromResult(Db.Attach(new Product { Id = Id, Stock = 100 }).Entity.Stock--));
+        await LockedAsync(() =>
+        {
+            var product = Db.Attach(new Product { Id = Id, Stock = 100 }).Entity;
+            product.Stock--;
+            return Task.CompletedTask;
+        });
 
         (await IsFreeAsync()).ShouldBeFalse();
         await Db.SaveChangesAsync();
@@ -93,7 +98,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
             await BuyAsync(Db);
         });
 
-        Log.CountEvent(109).ShouldBe(0);
+        Log.CountEvent(LogEventIds.SecondCommit).ShouldBe(0);
     }
 
     [Theory]
@@ -109,7 +114,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
             (failure is LockLostException).ShouldBe(recordsOnAcquire);
         });
 
-        Log.CountEvent(111).ShouldBe(0);
+        Log.CountEvent(LogEventIds.ConnectionOpened).ShouldBe(0);
     }
 
     [Fact]
@@ -136,7 +141,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         (await Db.Products.CountAsync(product => product.Id == -Id)).ShouldBe(1);
         Log.Lines.ShouldBeEmpty();
 
-        // The recipe of docs/entity-framework.md.
+        // Follows the example in docs/entity-framework.md.
         Task SignAsync(Action? pause) => LockedAsync(
             async () =>
             {
@@ -183,18 +188,22 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         await StockShouldBeAsync(hasNewerHolder ? 99 : 90);
     }
 
-    private void StartModules(bool recordsOnAcquire) => Scope = Own(Build(new ServiceCollection()
-        .AddSingleton<ILoggerFactory>(Log)
-        .AddSingleton<TimeProvider>(Time)
-        .AddTestLocking()
-        .AddDbContext<ShopDb>(Database.Configure)
-        .AddDbContext<ModuleDb>(Database.Configure)
-        .AddFencing<ModuleDb>(options => options.GuardOwnTransactions = true)
-        .AddFencing<ShopDb>(options =>
-        {
-            options.GuardOwnTransactions = true;
-            options.RecordTokenOnAcquire = recordsOnAcquire;
-        })).CreateAsyncScope()).ServiceProvider;
+    private void StartModules(bool recordsOnAcquire)
+    {
+        var services = new ServiceCollection()
+            .AddSingleton<ILoggerFactory>(Log)
+            .AddSingleton<TimeProvider>(Time)
+            .AddTestLocking()
+            .AddDbContext<ShopDb>(Database.Configure)
+            .AddDbContext<ModuleDb>(Database.Configure)
+            .AddFencing<ModuleDb>(options => options.GuardOwnTransactions = true)
+            .AddFencing<ShopDb>(options =>
+            {
+                options.GuardOwnTransactions = true;
+                options.RecordTokenOnAcquire = recordsOnAcquire;
+            });
+        Scope = CreateScope(services);
+    }
 
     private async Task<int> ReadStockAsync(string reader)
     {
@@ -261,7 +270,7 @@ public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeCon
             await BuyAsync(Db);
         });
 
-        Log.CountEvent(109).ShouldBe(0);
+        Log.CountEvent(LogEventIds.SecondCommit).ShouldBe(0);
     }
 
     [Fact]
@@ -285,14 +294,18 @@ public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeCon
     public async Task HiLo_value_generator_is_not_reported_as_direct_use_of_the_connection()
     {
         await TestDatabase.ScalarAsync(Db, "CREATE SEQUENCE IF NOT EXISTS ids INCREMENT 10");
-        Scope = Own(Build(new ServiceCollection().AddSingleton<ILoggerFactory>(Log).AddInMemoryLocking().AddDbContext<HiLoDb>(Database.Configure)
-            .AddFencing<HiLoDb>(options => options.GuardOwnTransactions = true)).CreateAsyncScope()).ServiceProvider;
+        var services = new ServiceCollection()
+            .AddSingleton<ILoggerFactory>(Log)
+            .AddInMemoryLocking()
+            .AddDbContext<HiLoDb>(Database.Configure)
+            .AddFencing<HiLoDb>(options => options.GuardOwnTransactions = true);
+        Scope = CreateScope(services);
         var product = new Product();
 
         await LockedAsync(() => Scope.GetRequiredService<HiLoDb>().AddAsync(product).AsTask());
 
         product.Id.ShouldBePositive();
-        Log.CountEvent(111).ShouldBe(0);
+        Log.CountEvent(LogEventIds.ConnectionOpened).ShouldBe(0);
     }
 
     private sealed class HiLoDb(DbContextOptions<HiLoDb> options) : DbContext(options)

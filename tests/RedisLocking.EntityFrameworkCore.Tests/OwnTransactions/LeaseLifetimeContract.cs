@@ -19,7 +19,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         });
 
         await StockShouldBeAsync(98);
-        Log.CountEvent(109).ShouldBe(1);
+        Log.CountEvent(LogEventIds.SecondCommit).ShouldBe(1);
     }
 
     [Fact]
@@ -68,7 +68,8 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         await using var transaction = hasTransaction ? await Db.Database.BeginTransactionAsync() : null;
         await Db.SaveChangesAsync();
         (await IsFreeAsync()).ShouldBe(!hasTransaction);
-        await (transaction?.CommitAsync() ?? Task.CompletedTask);
+        if (transaction is not null)
+            await transaction.CommitAsync();
 
         (await IsFreeAsync()).ShouldBeTrue();
         await StockShouldBeAsync(98);
@@ -117,7 +118,11 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         }));
 
         await using (var otherHolder = await Locks.Mutex($"product:{Id}").AcquireAsync(TimeSpan.Zero))
-            await (hasOtherHolder ? BuyElsewhereAsync(otherHolder) : Task.CompletedTask);
+        {
+            if (hasOtherHolder)
+                await BuyElsewhereAsync(otherHolder);
+        }
+
         var failure = await Record.ExceptionAsync(() => LockedAsync(() => BuyAsync(Db)));
 
         (failure is LockLostException).ShouldBe(hasOtherHolder);
@@ -140,7 +145,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         await BuyElsewhereAsync(later);
 
         (await background.SaveChangesAsync()).ShouldBe(1);
-        Log.CountEvent(113).ShouldBe(1);
+        Log.CountEvent(LogEventIds.SavedAfterRequest).ShouldBe(1);
     }
 
     [Theory]
@@ -155,12 +160,18 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         {
             for (var mail = 0; mail < 5; mail++)
             {
-                if (await Record.ExceptionAsync(() => LockedAsync(() => Task.FromResult(sent++), new Mail(Id))) is { } rejection)
-                    rejection.ShouldBeOfType<LockConflictException>();
+                var rejection = await Record.ExceptionAsync(() => LockedAsync(SendAsync, new Mail(Id)));
+                rejection?.ShouldBeOfType<LockConflictException>();
             }
         });
 
         sent.ShouldBe(2);
+
+        Task SendAsync()
+        {
+            sent++;
+            return Task.CompletedTask;
+        }
     }
 
     [Theory]
@@ -195,13 +206,23 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         await StockShouldBeAsync(94);
     }
 
-    private async Task ChangeAsync() => (await Db.Products.SingleAsync(product => product.Id == Id)).Stock--;
+    private async Task ChangeAsync()
+    {
+        var product = await Db.Products.SingleAsync(row => row.Id == Id);
+        product.Stock--;
+    }
 
     private async Task InTransactionAsync(bool isFenced, Func<Task> work)
     {
-        await using IDbContextTransaction? transaction = isFenced ? null : await Db.Database.BeginTransactionAsync();
-        await (isFenced ? LockedAsync(work, new FencedSell(-Id)) : work());
-        await (transaction?.CommitAsync() ?? Task.CompletedTask);
+        if (isFenced)
+        {
+            await LockedAsync(work, new FencedSell(-Id));
+            return;
+        }
+
+        await using IDbContextTransaction transaction = await Db.Database.BeginTransactionAsync();
+        await work();
+        await transaction.CommitAsync();
     }
 }
 

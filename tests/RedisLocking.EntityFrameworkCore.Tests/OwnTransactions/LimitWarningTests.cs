@@ -15,9 +15,12 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
         Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Options=-c role=reader{Id}" });
 
         for (var request = 0; request < 2; request++)
-            (await Should.ThrowAsync<PostgresException>(() => LockedAsync(() => Db.Products.CountAsync()))).SqlState.ShouldBe("42501");
+        {
+            var failure = await Should.ThrowAsync<PostgresException>(() => LockedAsync(() => Db.Products.CountAsync()));
+            failure.SqlState.ShouldBe(PostgresErrorCodes.InsufficientPrivilege);
+        }
 
-        ShouldExplain("needs the permission");
+        ShouldLogRemedyOnce("needs the permission");
     }
 
     [Fact]
@@ -31,7 +34,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
 
         await Should.ThrowAsync<PostgresException>(() => LockedAsync(() => Db.Products.CountAsync(), new Rename("Иван")));
 
-        ShouldExplain("|hash");
+        ShouldLogRemedyOnce("|hash");
     }
 
     [Fact]
@@ -39,13 +42,13 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     {
         Start();
         Db.Database.SetCommandTimeout(1);
-        var earlier = Own(Database.NewShop());
-        await earlier.Database.BeginTransactionAsync();
-        await earlier.GuardAsync(new FakeLease(new LockName($"product:{Id}"), Ttl: LeaseOptions.MaxTtl));
+        var previousHolder = Own(Database.NewShop());
+        await previousHolder.Database.BeginTransactionAsync();
+        await previousHolder.GuardAsync(new FakeLease(new LockName($"product:{Id}"), Ttl: LeaseOptions.MaxTtl));
 
         await Should.ThrowAsync<Exception>(() => LockedAsync(() => Db.Products.CountAsync()));
 
-        ShouldExplain("IdleLimit");
+        ShouldLogRemedyOnce("IdleLimit");
     }
 
     [Fact]
@@ -58,10 +61,10 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
             await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
             await Db.Products.CountAsync();
             await BuyElsewhereAsync(Later);
-            (await Should.ThrowAsync<PostgresException>(() => transaction.CommitAsync())).SqlState.ShouldBe("40001");
+            (await Should.ThrowAsync<PostgresException>(() => transaction.CommitAsync())).SqlState.ShouldBe(PostgresErrorCodes.SerializationFailure);
         });
 
-        ShouldExplain("REPEATABLE READ");
+        ShouldLogRemedyOnce("REPEATABLE READ");
     }
 
     [Fact]
@@ -89,10 +92,10 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
             await Db.SaveChangesAsync();
             await other.SaveChangesAsync();
             await other.Database.CommitTransactionAsync();
-            (await Should.ThrowAsync<PostgresException>(() => transaction.CommitAsync())).SqlState.ShouldBe("40001");
+            (await Should.ThrowAsync<PostgresException>(() => transaction.CommitAsync())).SqlState.ShouldBe(PostgresErrorCodes.SerializationFailure);
         });
 
-        Log.CountEvent(115).ShouldBe(0);
+        Log.CountEvent(LogEventIds.StatementFailed).ShouldBe(0);
     }
 
     [Theory]
@@ -104,7 +107,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
 
         await LockedAsync(() => Task.WhenAll(ReadAsync(Db), ReadAsync(NewContext())), new Inspect(Id));
 
-        Log.CountEvent(116).ShouldBe(1);
+        Log.CountEvent(LogEventIds.SecondRead).ShouldBe(1);
 
         async Task ReadAsync(ShopDb db)
         {
@@ -125,7 +128,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
         for (var request = 0; request < 2; request++)
             await LockedAsync(ReadAsync, new Inspect(Id));
 
-        Log.CountEvent(116).ShouldBe(warnings);
+        Log.CountEvent(LogEventIds.SecondRead).ShouldBe(warnings);
 
         async Task ReadAsync()
         {
@@ -144,12 +147,16 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
         using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
             await LockedAsync(ReadTwiceAsync, new Inspect(Id));
 
-        Log.CountEvent(116).ShouldBe(0);
+        Log.CountEvent(LogEventIds.SecondRead).ShouldBe(0);
 
         async Task ReadTwiceAsync() => (await Db.Products.CountAsync()).ShouldBe(await Db.Products.CountAsync());
     }
 
-    private void ShouldExplain(string remedy) => (Log.CountEvent(115), Log.Count(remedy)).ShouldBe((1, 1));
+    private void ShouldLogRemedyOnce(string remedy)
+    {
+        Log.CountEvent(LogEventIds.StatementFailed).ShouldBe(1);
+        Log.Count(remedy).ShouldBe(1);
+    }
 
     [Locked("name:{Name}")]
     private sealed record Rename(string Name);

@@ -7,7 +7,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 /// <summary>The base class for tests of an application whose locked messages don't have <c>[Fenced]</c>.</summary>
 public abstract class LockedShopTest(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
-    private readonly LockLeaseAccessor _flow = new();
+    private readonly LockLeaseAccessor _leaseAccessor = new();
 
     protected RecordedLog Log { get; } = new(LogLevel.Warning);
 
@@ -15,17 +15,25 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
 
     protected TestLocks Locks => Scope.GetRequiredService<TestLocks>();
 
-    protected ILockLease Held => _flow.Lease!;
+    protected ILockLease Held => _leaseAccessor.Lease!;
 
     /// <summary>Gets the lease of a newer holder that acquires the lock while this process is paused.</summary>
     protected FakeLease Later => new(Held.Name, Held.FencingToken.Value + 1);
 
-    protected void Start(bool guards = true, TestDatabase? database = null, TimeSpan? idleLimit = null) => Scope = Own(Build(new ServiceCollection()
-        .AddSingleton<ILoggerFactory>(Log)
-        .AddSingleton<TimeProvider>(Time)
-        .AddTestLocking()
-        .AddDbContextFactory<ShopDb>((database ?? Database).Configure)
-        .AddFencing<ShopDb>(options => (options.GuardOwnTransactions, options.IdleLimit) = (guards, idleLimit))).CreateAsyncScope()).ServiceProvider;
+    protected void Start(bool guards = true, TestDatabase? database = null, TimeSpan? idleLimit = null)
+    {
+        var services = new ServiceCollection()
+            .AddSingleton<ILoggerFactory>(Log)
+            .AddSingleton<TimeProvider>(Time)
+            .AddTestLocking()
+            .AddDbContextFactory<ShopDb>((database ?? Database).Configure)
+            .AddFencing<ShopDb>(options =>
+            {
+                options.GuardOwnTransactions = guards;
+                options.IdleLimit = idleLimit;
+            });
+        Scope = CreateScope(services);
+    }
 
     protected Task LockedAsync(Func<Task> handler, object? message = null) =>
         Scope.GetRequiredService<IMessageLocks>().RunAsync(message ?? new Sell(Id), Scope, _ => handler());

@@ -6,27 +6,27 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 /// <summary>Verifies that with <c>GuardOwnTransactions</c>, a write under a lock commits normally unless a newer holder has recorded its token.</summary>
 public abstract class LockedWriteContract(Databases databases, Provider provider) : LockedShopTest(databases, provider)
 {
-    public static TheoryData<string, bool> Ways => new MatrixTheoryData<string, bool>(
+    public static TheoryData<string, bool> WriteKinds => new MatrixTheoryData<string, bool>(
         ["save", "synchronous save", "save of two", "bulk", "sql", "transaction", "driver's commit", "Dapper"], [false, true]);
 
     [Theory]
-    [MemberData(nameof(Ways))]
-    public async Task Locked_write_commits_immediately_and_is_rejected_after_a_newer_holder(string way, bool retries)
+    [MemberData(nameof(WriteKinds))]
+    public async Task Locked_write_commits_immediately_and_is_rejected_after_a_newer_holder(string writeKind, bool retries)
     {
         Start(database: Database with { Retries = retries });
 
         await LockedAsync(async () =>
         {
-            await WriteAsync(way);
+            await WriteAsync(writeKind);
             await StockShouldBeAsync(99);
             await BuyElsewhereAsync(Later);
 
-            var rejection = await Should.ThrowAsync<Exception>(() => WriteAsync(way));
+            var rejection = await Should.ThrowAsync<Exception>(() => WriteAsync(writeKind));
             (rejection is RetryLimitExceededException ? rejection.GetBaseException() : rejection).ShouldBeOfType<LockLostException>();
         });
 
         await StockShouldBeAsync(98);
-        Log.Count(typeof(Sell).FullName!).ShouldBe(Log.CountEvent(109));
+        Log.Count(typeof(Sell).FullName!).ShouldBe(Log.CountEvent(LogEventIds.SecondCommit));
     }
 
     [Fact]
@@ -106,7 +106,10 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
         if (hasOtherHolder)
             await BuyElsewhereAsync(later!);
 
-        await (hasOtherHolder ? Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync()) : (Task)Db.SaveChangesAsync());
+        if (hasOtherHolder)
+            await Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync());
+        else
+            await Db.SaveChangesAsync();
         await StockShouldBeAsync(hasOtherHolder ? 99 : 80);
     }
 
@@ -172,31 +175,38 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
         Log.Count("controls a transaction").ShouldBe(1);
     }
 
-    private Task WriteAsync(string way)
+    private Task WriteAsync(string writeKind)
     {
         Db.ChangeTracker.Clear();
-        return way switch
+        return writeKind switch
         {
             "save" => BuyAsync(Db),
-            "synchronous save" => Task.FromResult(BuyWith(Db.SaveChanges)),
-            "save of two" => BuyWith(() => Db.Add(new Product { Id = -NewId() })).Context.SaveChangesAsync(),
+            "synchronous save" => Task.FromResult(DecrementStockAndRun(Db.SaveChanges)),
+            "save of two" => DecrementStockAndRun(() => Db.Add(new Product { Id = -NewId() })).Context.SaveChangesAsync(),
             "bulk" => BuyInBulkAsync(Db),
             "sql" => BuyInSqlAsync(Db),
-            _ => Db.Database.CreateExecutionStrategy().ExecuteAsync(() => WriteInTransactionAsync(way)),
+            _ => Db.Database.CreateExecutionStrategy().ExecuteAsync(() => WriteInTransactionAsync(writeKind)),
         };
     }
 
-    private T BuyWith<T>(Func<T> then)
+    private T DecrementStockAndRun<T>(Func<T> then)
     {
         Db.Products.Single(product => product.Id == Id).Stock--;
         return then();
     }
 
-    private async Task WriteInTransactionAsync(string way)
+    private async Task WriteInTransactionAsync(string writeKind)
     {
         await using var transaction = await Db.Database.BeginTransactionAsync();
-        await (way == "Dapper" ? TestDatabase.ScalarAsync(Db, $"UPDATE products SET stock = stock - 1 WHERE id = {Id}") : BuyAsync(Db));
-        await (way == "driver's commit" ? transaction.GetDbTransaction().CommitAsync() : transaction.CommitAsync());
+        if (writeKind == "Dapper")
+            await TestDatabase.ScalarAsync(Db, $"UPDATE products SET stock = stock - 1 WHERE id = {Id}");
+        else
+            await BuyAsync(Db);
+
+        if (writeKind == "driver's commit")
+            await transaction.GetDbTransaction().CommitAsync();
+        else
+            await transaction.CommitAsync();
     }
 }
 

@@ -67,7 +67,7 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
         });
 
         await StockShouldBeAsync(98);
-        Log.CountEvent(105).ShouldBe(1);
+        Log.CountEvent(LogEventIds.UnguardedSql).ShouldBe(1);
     }
 
     [Fact]
@@ -92,9 +92,9 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     {
         Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Command Timeout=0" });
         Db.Database.SetCommandTimeout(1);
-        var earlier = Own(Database.NewShop());
-        await earlier.Database.BeginTransactionAsync();
-        await earlier.GuardAsync(new FakeLease(new LockName($"product:{Id}"), Ttl: LeaseOptions.MaxTtl));
+        var previousHolder = Own(Database.NewShop());
+        await previousHolder.Database.BeginTransactionAsync();
+        await previousHolder.GuardAsync(new FakeLease(new LockName($"product:{Id}"), Ttl: LeaseOptions.MaxTtl));
 
         var failure = await Record.ExceptionAsync(() => LockedAsync(() => BuyAsync(Db), isFenced ? new FencedSell(Id) : null).WithTestTimeout());
 
@@ -125,13 +125,16 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     {
         Start();
         await Db.Database.BeginTransactionAsync();
-        var (fence, newerHolder, second) = (new SqlFence(dialect: SqlFenceDialect.PostgreSql), Own(Database.NewShop()), Own(Database.NewShop()));
+        var fence = new SqlFence(dialect: SqlFenceDialect.PostgreSql);
+        var newerHolder = Own(Database.NewShop());
+        var second = Own(Database.NewShop());
 
         await LockedAsync(async () =>
         {
             await Db.Products.CountAsync();
             await Database.BreakAsync(Db);
-            await fence.GuardAsync((await newerHolder.Database.BeginTransactionAsync()).GetDbTransaction(), Later);
+            var newerTransaction = await newerHolder.Database.BeginTransactionAsync();
+            await fence.GuardAsync(newerTransaction.GetDbTransaction(), Later);
             var other = (await second.Database.BeginTransactionAsync()).GetDbTransaction();
 
             var rejection = await Should.ThrowAsync<LockLostException>(
@@ -146,9 +149,9 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     public async Task Second_context_does_not_rely_on_a_fence_row_locked_in_another_schema()
     {
         Start();
-        await TestDatabase.ScalarAsync(Db, $"CREATE SCHEMA beside{Id}; CREATE TABLE beside{Id}.lock_fence (LIKE lock_fence INCLUDING ALL)");
+        await TestDatabase.ScalarAsync(Db, $"CREATE SCHEMA other{Id}; CREATE TABLE other{Id}.lock_fence (LIKE lock_fence INCLUDING ALL)");
         await Db.Database.BeginTransactionAsync();
-        await TestDatabase.ScalarAsync(Db, $"SET LOCAL search_path TO beside{Id}, public");
+        await TestDatabase.ScalarAsync(Db, $"SET LOCAL search_path TO other{Id}, public");
 
         await LockedAsync(async () =>
         {
@@ -168,7 +171,11 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
         var raw = transaction.GetDbTransaction();
         await raw.SaveAsync("before");
         FakeLease later = null!;
-        await LockedAsync(() => Task.FromResult(later = Later));
+        await LockedAsync(() =>
+        {
+            later = Later;
+            return Task.CompletedTask;
+        });
         await raw.RollbackAsync("before");
         await LockedAsync(() => Db.Database.ExecuteSqlAsync($"SET LOCAL lock_timeout = 0"));
 
@@ -182,7 +189,7 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     [InlineData(false)]
     public async Task Token_is_recorded_in_the_tenant_that_an_interceptor_selects(bool forTransaction)
     {
-        var tenant = new TenantChoice($"tenant{Id}", forTransaction);
+        var tenant = new TenantInterceptor($"tenant{Id}", forTransaction);
         var inTenant = Database with { ConnectionString = $"{Database.ConnectionString};Search Path={tenant.Schema}" };
         await TestDatabase.ScalarAsync(Own(inTenant.NewShop()), $"CREATE SCHEMA {tenant.Schema}; {Db.Database.GenerateCreateScript()}");
         Start();
@@ -197,29 +204,31 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
             (await db.Products.CountAsync()).ShouldBe(0);
             await transaction.CommitAsync();
 
-            (await TestDatabase.ScalarAsync(Own(inTenant.NewShop()), "SELECT token FROM lock_fence")).ShouldBe(Held.FencingToken.Value);
+            var token = await TestDatabase.ScalarAsync(Own(inTenant.NewShop()), "SELECT token FROM lock_fence");
+            token.ShouldBe(Held.FencingToken.Value);
         });
 
-        Log.CountEvent(110).ShouldBe(0);
+        Log.CountEvent(LogEventIds.ReadWithoutToken).ShouldBe(0);
     }
 
-    private sealed class TenantChoice(string schema, bool forTransaction) : IDbConnectionInterceptor, IDbTransactionInterceptor
+    private sealed class TenantInterceptor(string schema, bool forTransaction) : IDbConnectionInterceptor, IDbTransactionInterceptor
     {
         public string Schema => schema;
 
         public bool IsChosen { get; set; }
 
         public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default) =>
-            forTransaction ? Task.CompletedTask : MoveAsync(connection, "SESSION");
+            forTransaction ? Task.CompletedTask : SetSearchPathAsync(connection, "SESSION");
 
         public async ValueTask<DbTransaction> TransactionStartedAsync(
             DbConnection connection, TransactionEndEventData eventData, DbTransaction result, CancellationToken cancellationToken = default)
         {
-            await (forTransaction ? MoveAsync(connection, "LOCAL") : Task.CompletedTask);
+            if (forTransaction)
+                await SetSearchPathAsync(connection, "LOCAL");
             return result;
         }
 
-        private async Task MoveAsync(DbConnection connection, string extent)
+        private async Task SetSearchPathAsync(DbConnection connection, string extent)
         {
             await using var command = connection.CreateCommand();
             command.CommandText = $"SET {extent} search_path TO {(IsChosen ? schema : "public")}";

@@ -17,17 +17,17 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
     [InlineData("CREATE TEMP TABLE copy AS SELECT * FROM products", false)]
     [InlineData("VACUUM", false)]
     [InlineData("BEGIN; COMMIT", false)]
-    public async Task Only_raw_SQL_that_writes_gets_a_hidden_transaction(string sql, bool getsOne)
+    public async Task Only_raw_SQL_that_writes_gets_a_hidden_transaction(string sql, bool expectsTransaction)
     {
         Start();
-        bool? hadOne = null;
+        bool? hadTransaction = null;
         var options = new DbContextOptionsBuilder<ShopDb>(Scope.GetRequiredService<DbContextOptions<ShopDb>>())
-            .LogTo((id, _) => id == RelationalEventId.CommandExecuted, sent => hadOne = ((CommandEventData)sent).Command.Transaction is not null);
+            .LogTo((id, _) => id == RelationalEventId.CommandExecuted, sent => hadTransaction = ((CommandEventData)sent).Command.Transaction is not null);
         await using var db = new ShopDb(options.Options);
 
         await LockedAsync(() => db.Database.ExecuteSqlRawAsync(sql));
 
-        hadOne.ShouldBe(getsOne);
+        hadTransaction.ShouldBe(expectsTransaction);
     }
 
     [Theory]
@@ -37,9 +37,12 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
     {
         Start();
 
-        (await TextAsync(Scope.GetRequiredService<DbContextOptions<ShopDb>>())).ShouldBe(await TextAsync(Database.Options<ShopDb>().Options));
+        var fencedText = await GetCommandTextAsync(Scope.GetRequiredService<DbContextOptions<ShopDb>>());
+        var plainText = await GetCommandTextAsync(Database.Options<ShopDb>().Options);
 
-        async Task<string> TextAsync(DbContextOptions<ShopDb> options)
+        fencedText.ShouldBe(plainText);
+
+        async Task<string> GetCommandTextAsync(DbContextOptions<ShopDb> options)
         {
             var text = "";
             await using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>(options)
@@ -64,7 +67,7 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
             await Should.ThrowAsync<LockLostException>(() => Db.Database.ExecuteSqlRawAsync(sql));
         });
 
-        Log.CountEvent(105).ShouldBe(1);
+        Log.CountEvent(LogEventIds.UnguardedSql).ShouldBe(1);
     }
 
     [Fact]
@@ -76,7 +79,8 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
             await LockedAsync(() => Db.Database.ExecuteSqlRawAsync("SAVEPOINT one; ROLLBACK TO SAVEPOINT one"));
         await LockedAsync(() => BuyInSqlAsync(Db), new Inspect(Id));
 
-        (Log.CountEvent(105), Log.CountEvent(106)).ShouldBe((0, 1));
+        Log.CountEvent(LogEventIds.UnguardedSql).ShouldBe(0);
+        Log.CountEvent(LogEventIds.ManyHolders).ShouldBe(1);
     }
 
     [Fact]
@@ -91,7 +95,7 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
             (await Should.ThrowAsync<Exception>(() => BuyAsync(Db))).ToString().ShouldContain("is not a fence table");
         });
 
-        Log.CountEvent(112).ShouldBe(1);
+        Log.CountEvent(LogEventIds.NoFenceTable).ShouldBe(1);
     }
 
     [Fact]

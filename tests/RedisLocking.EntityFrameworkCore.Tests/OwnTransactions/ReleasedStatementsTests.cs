@@ -1,6 +1,8 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>A process of version 0.5.0 and a current process fence each other through one row. The statements are copied from that version.</summary>
+/// <summary>
+/// Verifies that a process of version 0.5.0 and a current process fence each other through one row. The statements are copied from that version.
+/// </summary>
 public abstract class ReleasedStatementsTests(Databases databases, Provider provider, string record, string check) : LockedShopTest(databases, provider)
 {
     [Fact]
@@ -44,7 +46,8 @@ public abstract class ReleasedStatementsTests(Databases databases, Provider prov
     {
         await using var db = Database.NewShop();
         var sql = statements.Replace("@resource", $"'product:{Id}'").Replace("@token", $"{token}").Replace("@lease_id", "'released'");
-        return await TestDatabase.ScalarAsync(db, sql) is not null;
+        var result = await TestDatabase.ScalarAsync(db, sql);
+        return result is not null;
     }
 }
 

@@ -56,13 +56,17 @@ public sealed class ScopeContextTests(Databases databases) : LockedShopTest(data
             },
             new Sell(-Id));
 
-        Log.CountEvent(113).ShouldBe(1);
+        Log.CountEvent(LogEventIds.SavedAfterRequest).ShouldBe(1);
     }
 
-    private void StartWith(Func<IServiceCollection, IServiceCollection> addContexts) => Scope = Own(Build(addContexts(new ServiceCollection())
-        .AddSingleton<ILoggerFactory>(Log)
-        .AddInMemoryLocking()
-        .AddFencing<ShopDb>(options => options.GuardOwnTransactions = true)).CreateAsyncScope()).ServiceProvider;
+    private void StartWith(Func<IServiceCollection, IServiceCollection> addContexts)
+    {
+        var services = addContexts(new ServiceCollection())
+            .AddSingleton<ILoggerFactory>(Log)
+            .AddInMemoryLocking()
+            .AddFencing<ShopDb>(options => options.GuardOwnTransactions = true);
+        Scope = CreateScope(services);
+    }
 
     private sealed class OtherDb(DbContextOptions<OtherDb> options) : DbContext(options)
     {

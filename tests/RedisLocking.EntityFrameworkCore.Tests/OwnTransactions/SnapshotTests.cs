@@ -26,14 +26,18 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
                 await waiting.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
                 return await waiting.Products.CountAsync();
             });
-            await (usesRawSql ? BuyInSqlAsync(Db) : BuyAsync(Db));
-            await (transaction?.CommitAsync() ?? Task.CompletedTask);
+            if (usesRawSql)
+                await BuyInSqlAsync(Db);
+            else
+                await BuyAsync(Db);
+            if (transaction is not null)
+                await transaction.CommitAsync();
         });
 
         var failure = await Should.ThrowAsync<Exception>(() => LockedAsync(() => BuyAsync(waiting)));
 
         failure.GetBaseException().ShouldBeAssignableTo<DbException>().ShouldNotBeNull().SqlState.ShouldBe("40001");
-        Log.CountEvent(122).ShouldBe(1);
+        Log.CountEvent(LogEventIds.SnapshotBeforeLock).ShouldBe(1);
     }
 
     [Theory]
@@ -51,7 +55,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
         await LockedAsync(() => BuyAsync(Db));
         await transaction.CommitAsync();
 
-        Log.CountEvent(122).ShouldBe(warnings);
+        Log.CountEvent(LogEventIds.SnapshotBeforeLock).ShouldBe(warnings);
     }
 
     [Fact]
@@ -74,8 +78,9 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
     public async Task Interceptor_can_write_through_a_second_context_between_the_check_and_the_commit()
     {
         Start();
-        var audit = new BeforeCommit(() => NewContext().Add(new Product { Id = -Id }).Context.SaveChangesAsync());
-        var db = Own(new ShopDb(new DbContextOptionsBuilder<ShopDb>(Scope.GetRequiredService<DbContextOptions<ShopDb>>()).AddInterceptors(audit).Options));
+        var audit = new BeforeCommitInterceptor(() => NewContext().Add(new Product { Id = -Id }).Context.SaveChangesAsync());
+        var builder = new DbContextOptionsBuilder<ShopDb>(Scope.GetRequiredService<DbContextOptions<ShopDb>>());
+        var db = Own(new ShopDb(builder.AddInterceptors(audit).Options));
 
         await LockedAsync(async () =>
         {
@@ -88,7 +93,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
         (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBeTrue();
     }
 
-    private sealed class BeforeCommit(Func<Task> work) : IDbTransactionInterceptor
+    private sealed class BeforeCommitInterceptor(Func<Task> work) : IDbTransactionInterceptor
     {
         public async ValueTask<InterceptionResult> TransactionCommittingAsync(
             DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default)
@@ -118,6 +123,6 @@ public sealed class MySqlConnectorSnapshotTests(Databases databases) : SnapshotT
 
         await LockedAsync(async () => (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBe(!usesXa));
 
-        Log.CountEvent(122).ShouldBe(usesXa ? 1 : 0);
+        Log.CountEvent(LogEventIds.SnapshotBeforeLock).ShouldBe(usesXa ? 1 : 0);
     }
 }

@@ -16,7 +16,7 @@ public sealed class SqliteLimitWarningTests(Databases databases) : LockedShopTes
 
         await Should.ThrowAsync<DbException>(() => LockedAsync(() => Db.Products.CountAsync()));
 
-        Log.CountEvent(115).ShouldBe(1);
+        Log.CountEvent(LogEventIds.StatementFailed).ShouldBe(1);
     }
 
     [Theory]
@@ -33,7 +33,7 @@ public sealed class SqliteLimitWarningTests(Databases databases) : LockedShopTes
         Time.Advance(TimeSpan.FromSeconds(2));
 
         await Should.ThrowAsync<LockConflictException>(waiting.WithTestTimeout());
-        Log.CountEvent(120).ShouldBe(hasTransaction ? 1 : 0);
+        Log.CountEvent(LogEventIds.WaitedWhileHoldingLock).ShouldBe(hasTransaction ? 1 : 0);
     }
 
     [Locked("order:{Id}", WaitMilliseconds = 1_000)]

@@ -25,7 +25,8 @@ public sealed class UnlockedCostTests(Databases databases)
         await FillAsync(plain);
         _conversions = 0;
 
-        var (plainBytes, fencedBytes) = (MeasureAllocations(plain), MeasureAllocations(fenced));
+        var plainBytes = MeasureAllocations(plain);
+        var fencedBytes = MeasureAllocations(fenced);
 
         TestContext.Current.TestOutputHelper!.WriteLine($"{plainBytes} bytes without the fence, {fencedBytes} with it.");
         _conversions.ShouldBe(0);

@@ -101,7 +101,8 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     private static async Task<object?> ScalarAsync(DbTransaction transaction, string sql)
     {
         await using var command = transaction.Connection!.CreateCommand();
-        (command.Transaction, command.CommandText) = (transaction, sql);
+        command.Transaction = transaction;
+        command.CommandText = sql;
         return await command.ExecuteScalarAsync();
     }
 
@@ -114,7 +115,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
             "AddDbContextPool" => services.AddDbContextPool<ShopDb>(Configure),
             _ => services.AddDbContextFactory<ShopDb>(Configure),
         };
-        Scope = Own(Build(services).CreateAsyncScope()).ServiceProvider;
+        Scope = CreateScope(services);
 
         void Configure(DbContextOptionsBuilder options)
         {

@@ -8,7 +8,8 @@ public sealed class OtherConnectionsTests
     [Fact]
     public void Connection_check_inspects_application_projects_but_not_packages()
     {
-        var (project, package) = (typeof(Program).Assembly, typeof(NpgsqlDbContextOptionsBuilderExtensions).Assembly);
+        var project = typeof(Program).Assembly;
+        var package = typeof(NpgsqlDbContextOptionsBuilderExtensions).Assembly;
 
         var searched = OtherConnections.GetApplicationAssemblies(typeof(ShopDb)).ToList();
 

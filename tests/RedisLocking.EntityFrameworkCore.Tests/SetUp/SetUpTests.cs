@@ -44,14 +44,14 @@ public sealed class SetUpTests
     [InlineData("declined")]
     [InlineData("own store before")]
     [InlineData("own store after")]
-    public async Task Custom_response_store_is_preserved_and_is_rejected_for_fenced_idempotent_endpoints(string how)
+    public async Task Custom_response_store_is_preserved_and_is_rejected_for_fenced_idempotent_endpoints(string registration)
     {
         await using var locks = new InMemoryLockProvider();
         var services = new ServiceCollection().AddSingleton<ILockProvider>(locks);
-        if (how != "own store after")
+        if (registration != "own store after")
             services.AddSingleton(_ => locks.Answers);
-        services.AddFencing<ShopDb>(options => options.StoreAnswers = how != "declined");
-        if (how == "own store after")
+        services.AddFencing<ShopDb>(options => options.StoreAnswers = registration != "declined");
+        if (registration == "own store after")
             services.AddSingleton(locks.Answers);
         await using var provider = services.BuildServiceProvider();
 
@@ -60,24 +60,26 @@ public sealed class SetUpTests
     }
 
     [Fact]
-    public void No_store_or_cleanup_is_registered_without_StoreAnswers_and_RemoveOldRows() =>
+    public void No_store_or_cleanup_is_registered_if_response_storage_and_row_removal_are_disabled() =>
         new ServiceCollection().AddFencing<ShopDb>(options => options.StoreAnswers = false)
             .ShouldNotContain(service => service.ServiceType == typeof(IAnswerStore) || service.ServiceType == typeof(IHostedService));
 
     [Fact]
-    public void Setup_check_reports_a_missing_fence_registration() => GetSetUpError<ShopDb>(new ServiceCollection()).ShouldContain("services.AddFencing<ShopDb>()");
+    public void Setup_check_reports_a_missing_fence_registration() =>
+        GetSetupError<ShopDb>(new ServiceCollection()).ShouldContain("services.AddFencing<ShopDb>()");
 
     [Fact]
-    public void Setup_check_reports_a_missing_context_registration() => GetSetUpError<ShopDb>(new ServiceCollection().AddFencing<ShopDb>()).ShouldContain("Call AddDbContext");
+    public void Setup_check_reports_a_missing_context_registration() =>
+        GetSetupError<ShopDb>(new ServiceCollection().AddFencing<ShopDb>()).ShouldContain("Call AddDbContext");
 
     [Fact]
     public void Setup_check_reports_a_missing_AddLockingTables_call() =>
-        GetSetUpError<DbContext>(new ServiceCollection().AddFencing<DbContext>().AddDbContext<DbContext>(options => options.UseSqlite().IgnoreManyProviders()))
+        GetSetupError<DbContext>(new ServiceCollection().AddFencing<DbContext>().AddDbContext<DbContext>(options => options.UseSqlite().IgnoreManyProviders()))
             .ShouldContain("Call modelBuilder.AddLockingTables()");
 
     [Fact]
     public void Setup_check_recommends_UseFencing_if_the_context_ignores_the_container_options() =>
-        GetSetUpError<SelfMadeDb>(new ServiceCollection().AddFencing<SelfMadeDb>().AddDbContext<SelfMadeDb>()).ShouldContain("call UseFencing()");
+        GetSetupError<SelfMadeDb>(new ServiceCollection().AddFencing<SelfMadeDb>().AddDbContext<SelfMadeDb>()).ShouldContain("call UseFencing()");
 
     [Fact]
     public async Task Startup_fails_if_GuardOwnTransactions_cannot_configure_the_context()
@@ -91,13 +93,18 @@ public sealed class SetUpTests
 
     [Fact]
     public void Setup_check_reports_a_required_column_added_to_the_fence_table() =>
-        GetSetUpError<AuditedDb>(new ServiceCollection().AddFencing<AuditedDb>().AddDbContext<AuditedDb>(options => options.UseSqlite().IgnoreManyProviders()))
+        GetSetupError<AuditedDb>(new ServiceCollection().AddFencing<AuditedDb>().AddDbContext<AuditedDb>(options => options.UseSqlite().IgnoreManyProviders()))
             .ShouldContain("has the required column 'Revision'");
 
     [Fact]
-    public void Setup_check_reports_a_replaced_transaction_manager() => GetSetUpError<ShopDb>(new ServiceCollection().AddFencing<ShopDb>()
-        .AddDbContext<ShopDb>(options => options.UseSqlite().IgnoreManyProviders().ReplaceService<IDbContextTransactionManager, OtherManager>()))
-            .ShouldContain("has registered OtherManager");
+    public void Setup_check_reports_a_replaced_transaction_manager()
+    {
+        var services = new ServiceCollection()
+            .AddFencing<ShopDb>()
+            .AddDbContext<ShopDb>(options => options.UseSqlite().IgnoreManyProviders().ReplaceService<IDbContextTransactionManager, OtherManager>());
+
+        GetSetupError<ShopDb>(services).ShouldContain("has registered OtherManager");
+    }
 
     [Fact]
     public void Transaction_manager_of_another_extension_is_logged()
@@ -129,8 +136,10 @@ public sealed class SetUpTests
         const string Reason = "does not support the provider 'Microsoft.EntityFrameworkCore.InMemory'. Use PostgreSQL";
 
         Should.Throw<InvalidOperationException>(() => db.GuardAsync(FakeLease.New())).Message.ShouldContain(Reason);
-        GetSetUpError<ShopDb>(new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(options => options.UseInMemoryDatabase("shop").IgnoreManyProviders()))
-            .ShouldContain(Reason);
+        var services = new ServiceCollection()
+            .AddFencing<ShopDb>()
+            .AddDbContext<ShopDb>(options => options.UseInMemoryDatabase("shop").IgnoreManyProviders());
+        GetSetupError<ShopDb>(services).ShouldContain(Reason);
     }
 
     [Fact]
@@ -169,7 +178,7 @@ public sealed class SetUpTests
         }
     }
 
-    private static string GetSetUpError<TContext>(IServiceCollection services)
+    private static string GetSetupError<TContext>(IServiceCollection services)
         where TContext : DbContext
     {
         using var provider = services.BuildServiceProvider();

@@ -4,28 +4,28 @@ using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 
-/// <summary>Each precondition of the fence is reported once at startup, and the remedies of its message remove the report.</summary>
+/// <summary>Verifies that each precondition of the fence is reported once at startup, and that the remedies in its message remove the report.</summary>
 [Tier.Unit]
 public sealed class StartupCheckTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {
-    private const int OtherConnectionsEvent = 121;
-
-    private int Reports => Log.Lines.Count - Log.CountEvent(OtherConnectionsEvent);
+    private int ReportCount => Log.Lines.Count - Log.CountEvent(LogEventIds.OtherConnections);
 
     [Fact]
     public async Task Application_with_one_context_gets_no_warning()
     {
-        await CheckAsync(Fence<ShopDb>(NewServices()));
+        await CheckAsync(AddFencedContext<ShopDb>(NewServices()));
 
-        Reports.ShouldBe(0);
+        ReportCount.ShouldBe(0);
     }
 
     [Fact]
     public async Task Unfenced_context_on_the_same_database_is_reported_once_for_multiple_fences()
     {
-        await CheckAsync(Fence<ModuleDb>(Fence<ShopDb>(NewServices())).AddDbContext<ReportDb>(Database.Configure));
+        await CheckAsync(AddFencedContext<ModuleDb>(AddFencedContext<ShopDb>(NewServices())).AddDbContext<ReportDb>(Database.Configure));
 
-        (Reports, Log.CountEvent(123), Log.Count("ReportDb isn't fenced")).ShouldBe((1, 1, 1));
+        ReportCount.ShouldBe(1);
+        Log.CountEvent(LogEventIds.UnfencedContext).ShouldBe(1);
+        Log.Count("ReportDb isn't fenced").ShouldBe(1);
         Log.Count($"{typeof(ShopDb).Assembly.GetName().Name} uses").ShouldBe(1);
     }
 
@@ -36,7 +36,11 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
     [InlineData("base class")]
     public async Task Context_that_needs_no_fence_is_not_reported(string reason)
     {
-        var services = Fence<ShopDb>(NewServices(), options => _ = reason == "suppressed" ? options.SuppressStartupWarnings<ReportDb>() : options);
+        var services = AddFencedContext<ShopDb>(NewServices(), options =>
+        {
+            if (reason == "suppressed")
+                options.SuppressStartupWarnings<ReportDb>();
+        });
         _ = reason switch
         {
             "other database" => services.AddDbContext<ReportDb>(options => options.UseSqlite("Data Source=reports.db")),
@@ -47,7 +51,7 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
 
         await CheckAsync(services);
 
-        Reports.ShouldBe(0);
+        ReportCount.ShouldBe(0);
     }
 
     [Theory]
@@ -55,11 +59,11 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
     [InlineData(true, 0)]
     public async Task Separate_fence_tables_are_reported_unless_both_contexts_record_on_acquire(bool recordsOnAcquire, int warnings)
     {
-        var services = Fence<ShopDb>(NewServices(), options => options.RecordTokenOnAcquire = recordsOnAcquire);
+        var services = AddFencedContext<ShopDb>(NewServices(), options => options.RecordTokenOnAcquire = recordsOnAcquire);
 
-        await CheckAsync(Fence<OtherTableDb>(services, options => options.RecordTokenOnAcquire = recordsOnAcquire));
+        await CheckAsync(AddFencedContext<OtherTableDb>(services, options => options.RecordTokenOnAcquire = recordsOnAcquire));
 
-        Log.CountEvent(124).ShouldBe(warnings);
+        Log.CountEvent(LogEventIds.SeparateFenceTables).ShouldBe(warnings);
     }
 
     [Theory]
@@ -67,18 +71,25 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
     [InlineData(true, 0)]
     public async Task Constructor_without_options_is_reported_unless_suppressed(bool isSuppressed, int warnings)
     {
-        await CheckAsync(Fence<ScaffoldedDb>(NewServices(), options => _ = isSuppressed ? options.SuppressStartupWarnings<ScaffoldedDb>() : options));
+        await CheckAsync(AddFencedContext<ScaffoldedDb>(NewServices(), options =>
+        {
+            if (isSuppressed)
+                options.SuppressStartupWarnings<ScaffoldedDb>();
+        }));
 
-        (Reports, Log.CountEvent(125)).ShouldBe((warnings, warnings));
+        ReportCount.ShouldBe(warnings);
+        Log.CountEvent(LogEventIds.ConstructorWithoutOptions).ShouldBe(warnings);
     }
 
     [Fact]
     public async Task Missing_fence_table_is_reported_with_its_remedy_and_not_by_the_cleanup()
     {
-        var provider = await CheckAsync(Fence<OtherTableDb>(NewServices()));
+        var provider = await CheckAsync(AddFencedContext<OtherTableDb>(NewServices()));
 
         (await CleanUpAsync(provider)).ShouldBe(0);
-        (Reports, Log.CountEvent(127), Log.Count("Add a migration to OtherTableDb")).ShouldBe((1, 1, 1));
+        ReportCount.ShouldBe(1);
+        Log.CountEvent(LogEventIds.MissingFenceTable).ShouldBe(1);
+        Log.Count("Add a migration to OtherTableDb").ShouldBe(1);
     }
 
     [Fact]
@@ -87,7 +98,7 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
         var provider = await CheckAsync(NewServices().AddDbContext<ShopDb>().AddFencing<ShopDb>(options => options.GuardOwnTransactions = true));
 
         (await CleanUpAsync(provider)).ShouldBe(0);
-        Reports.ShouldBe(0);
+        ReportCount.ShouldBe(0);
     }
 
     [Fact]
@@ -108,7 +119,7 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
             new FencedSell(Id));
 
         await StockShouldBeAsync(98);
-        Log.CountEvent(126).ShouldBe(1);
+        Log.CountEvent(LogEventIds.TransientContext).ShouldBe(1);
     }
 
     [Fact]
@@ -121,8 +132,8 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
     [InlineData("DbDataSource.OpenConnection", true)]
     [InlineData("SqlConnection", false)]
     [InlineData("SqliteConnection", false)]
-    public void Only_a_driver_for_the_fenced_database_is_reported(string opener, bool isReported) =>
-        OtherConnections.CanReach(opener, SqlFenceDialect.PostgreSql).ShouldBe(isReported);
+    public void Only_a_driver_for_the_fenced_database_is_reported(string connectionApi, bool isReported) =>
+        OtherConnections.CanReach(connectionApi, SqlFenceDialect.PostgreSql).ShouldBe(isReported);
 
     private static async Task<long> CleanUpAsync(ServiceProvider provider)
     {
@@ -132,7 +143,7 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
 
     private IServiceCollection NewServices() => new ServiceCollection().AddSingleton<ILoggerFactory>(Log).AddInMemoryLocking();
 
-    private IServiceCollection Fence<TContext>(IServiceCollection services, Action<DbContextFencingOptions>? configure = null)
+    private IServiceCollection AddFencedContext<TContext>(IServiceCollection services, Action<DbContextFencingOptions>? configure = null)
         where TContext : DbContext =>
         services.AddDbContext<TContext>(Database.Configure).AddFencing<TContext>(options =>
         {

@@ -7,46 +7,46 @@ namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
 [Tier.System]
 public sealed class OpenReaderTests(Databases databases) : SqlServerShopTest(databases)
 {
-    public static TheoryData<string> Ways => ["bulk", "save"];
+    public static TheoryData<string> WriteKinds => ["bulk", "save"];
 
     [Theory]
-    [MemberData(nameof(Ways))]
-    public async Task Write_in_a_loop_over_a_query_succeeds_and_is_logged_once(string way)
+    [MemberData(nameof(WriteKinds))]
+    public async Task Write_in_a_loop_over_a_query_succeeds_and_is_logged_once(string writeKind)
     {
         StartWithMultipleResultSets();
 
-        await LockedAsync(() => ForEachProductAsync(product => WriteAsync(way, product)));
-        await LockedAsync(() => ForEachProductAsync(product => WriteAsync(way, product)));
+        await LockedAsync(() => ForEachProductAsync(product => WriteAsync(writeKind, product)));
+        await LockedAsync(() => ForEachProductAsync(product => WriteAsync(writeKind, product)));
 
         await StockShouldBeAsync(98);
         UnguardedSqlWarnings.ShouldBe(1);
     }
 
     [Theory]
-    [MemberData(nameof(Ways))]
-    public async Task Write_in_a_loop_over_a_query_is_rejected_after_a_newer_holder(string way)
+    [MemberData(nameof(WriteKinds))]
+    public async Task Write_in_a_loop_over_a_query_is_rejected_after_a_newer_holder(string writeKind)
     {
         StartWithMultipleResultSets();
 
         await Should.ThrowAsync<LockLostException>(() => LockedAsync(() => ForEachProductAsync(async product =>
         {
             await OvertakeAsync(Later);
-            await WriteAsync(way, product);
+            await WriteAsync(writeKind, product);
         })));
 
         await StockShouldBeAsync(100);
     }
 
     [Theory]
-    [MemberData(nameof(Ways))]
-    public async Task Write_after_a_loop_over_a_query_is_not_logged(string way)
+    [MemberData(nameof(WriteKinds))]
+    public async Task Write_after_a_loop_over_a_query_is_not_logged(string writeKind)
     {
         StartWithMultipleResultSets();
 
         await LockedAsync(async () =>
         {
             await ForEachProductAsync(_ => Task.CompletedTask);
-            await WriteAsync(way, Db.Products.Local.Single());
+            await WriteAsync(writeKind, Db.Products.Local.Single());
         });
 
         await StockShouldBeAsync(99);
@@ -66,9 +66,9 @@ public sealed class OpenReaderTests(Databases databases) : SqlServerShopTest(dat
     }
 
     // EF Core saves a single row without a transaction.
-    private Task WriteAsync(string way, Product product)
+    private Task WriteAsync(string writeKind, Product product)
     {
-        if (way == "bulk")
+        if (writeKind == "bulk")
             return BuyInBulkAsync(Db);
 
         product.Stock--;

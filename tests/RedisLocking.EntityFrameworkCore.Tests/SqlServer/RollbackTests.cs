@@ -5,7 +5,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
 
 /// <summary>
 /// Verifies that the common <c>catch { Rollback(); throw; }</c> pattern preserves its exception. SqlClient throws on the rollback of a transaction that has
-/// ended, except for the first rollback after SQL Server has rolled it back.
+/// completed, except for the first rollback after SQL Server has rolled it back.
 /// </summary>
 [Trait("Category", "Databases")]
 [Tier.System]
@@ -13,7 +13,7 @@ public sealed class RollbackTests(Databases databases) : SqlServerShopTest(datab
 {
     internal const string WinDeadlocks = "SET DEADLOCK_PRIORITY HIGH";
 
-    private const int Deadlock = 1205;
+    private const int DeadlockErrorNumber = 1205;
 
     public static TheoryData<bool> IsAsync => [false, true];
 
@@ -67,7 +67,7 @@ public sealed class RollbackTests(Databases databases) : SqlServerShopTest(datab
         await otherTransaction.CommitAsync();
 
         // EF Core wraps transient errors.
-        failure.GetBaseException().ShouldBeOfType<SqlException>().Number.ShouldBe(Deadlock);
+        failure.GetBaseException().ShouldBeOfType<SqlException>().Number.ShouldBe(DeadlockErrorNumber);
         await StockShouldBeAsync(99);
 
         async Task DeadlockAsync()

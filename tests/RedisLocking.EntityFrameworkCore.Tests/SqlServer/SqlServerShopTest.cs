@@ -6,7 +6,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
 public abstract class SqlServerShopTest(Databases databases) : LockedShopTest(databases, Provider.SqlServer)
 {
     /// <summary>Gets the number of warnings that a lease was checked before some SQL, but not together with its writes.</summary>
-    protected int UnguardedSqlWarnings => Log.CountEvent(105);
+    protected int UnguardedSqlWarnings => Log.CountEvent(LogEventIds.UnguardedSql);
 
     /// <summary>Records the token of a newer holder. It doesn't access any product, so it doesn't wait for the test's writes.</summary>
     protected async Task OvertakeAsync(ILockLease later)

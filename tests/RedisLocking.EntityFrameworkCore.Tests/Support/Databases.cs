@@ -27,33 +27,52 @@ public sealed class Databases : IAsyncDisposable
     public async Task<TestDatabase> NewAsync(Provider provider)
     {
         RunningTest.RequireTier(provider == Provider.Sqlite ? TestTier.Unit : TestTier.System, "uses a database server");
-        Assert.SkipWhen(
-            provider == Provider.MySqlData && (await _mySql.Value).IsMariaDb, "MySql.Data cannot connect to MariaDB: run tests/run.sh databases.");
-        var name = $"shop_{Guid.NewGuid():N}";
-        return provider switch
+        if (provider == Provider.MySqlData)
         {
-            Provider.PostgreSql => new(provider, $"{(await _postgres.Value).ConnectionString};Database={name}"),
-            Provider.Sqlite => new(provider, $"Data Source={Path.Combine(_files.FullName, name)}"),
-            Provider.SqlServer => new(provider, _sqlServer.Reserve(name)),
-            _ => new(provider, $"{(await _mySql.Value).ConnectionString};Database={name}", (await _mySql.Value).IsMariaDb),
-        };
+            var mySql = await _mySql.Value;
+            Assert.SkipWhen(mySql.IsMariaDb, "MySql.Data cannot connect to MariaDB: run tests/run.sh databases.");
+        }
+
+        var name = $"shop_{Guid.NewGuid():N}";
+        switch (provider)
+        {
+            case Provider.PostgreSql:
+                var postgres = await _postgres.Value;
+                return new(provider, $"{postgres.ConnectionString};Database={name}");
+            case Provider.Sqlite:
+                return new(provider, $"Data Source={Path.Combine(_files.FullName, name)}");
+            case Provider.SqlServer:
+                return new(provider, _sqlServer.Reserve(name));
+            default:
+                var server = await _mySql.Value;
+                return new(provider, $"{server.ConnectionString};Database={name}", server.IsMariaDb);
+        }
     }
 
     /// <summary>Returns the database of a test class, with the tables of a context. The tests of a class run sequentially.</summary>
-    public Task<TestDatabase> OfClassAsync(Provider provider, Type testClass, Func<TestDatabase, DbContext> create) => _ofClass.GetOrAdd(testClass, async _ =>
-    {
-        var database = await NewAsync(provider);
-        await using var db = create(database);
-        await db.Database.EnsureCreatedAsync();
-        return database;
-    });
+    public Task<TestDatabase> OfClassAsync(Provider provider, Type testClass, Func<TestDatabase, DbContext> create) =>
+        _ofClass.GetOrAdd(testClass, async _ =>
+        {
+            var database = await NewAsync(provider);
+            await using var db = create(database);
+            await db.Database.EnsureCreatedAsync();
+            return database;
+        });
 
     public async ValueTask DisposeAsync()
     {
         if (_postgres.IsValueCreated)
-            await (await _postgres.Value).DisposeAsync();
+        {
+            var postgres = await _postgres.Value;
+            await postgres.DisposeAsync();
+        }
+
         if (_mySql.IsValueCreated)
-            await (await _mySql.Value).DisposeAsync();
+        {
+            var mySql = await _mySql.Value;
+            await mySql.DisposeAsync();
+        }
+
         Microsoft.Data.Sqlite.SqliteConnection.ClearAllPools();
         _files.Delete(recursive: true);
         await _sqlServer.DisposeAsync();

@@ -19,7 +19,7 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
 
     protected FakeLease Lease { get; } = FakeLease.New();
 
-    /// <summary>The services of one request.</summary>
+    /// <summary>Gets or sets the services of one request.</summary>
     protected IServiceProvider Scope { get => field ??= NewScope(); set; }
 
     protected ShopDb Db => Scope.GetRequiredService<ShopDb>();
@@ -54,9 +54,21 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
 
     protected ServiceProvider Build(IServiceCollection services) => Own(services.BuildServiceProvider(validateScopes: true));
 
-    protected IServiceProvider NewScope(Action<DbContextFencingOptions>? configure = null, TestDatabase? database = null) =>
-        Own(Build(new ServiceCollection().AddLogging().AddDbContextFactory<ShopDb>((database ?? Database).Configure).AddFencing<ShopDb>(configure))
-            .CreateAsyncScope()).ServiceProvider;
+    /// <summary>Builds a service provider and creates a scope. Both are disposed after the test.</summary>
+    protected IServiceProvider CreateScope(IServiceCollection services)
+    {
+        var scope = Build(services).CreateAsyncScope();
+        return Own(scope).ServiceProvider;
+    }
+
+    protected IServiceProvider NewScope(Action<DbContextFencingOptions>? configure = null, TestDatabase? database = null)
+    {
+        var services = new ServiceCollection()
+            .AddLogging()
+            .AddDbContextFactory<ShopDb>((database ?? Database).Configure)
+            .AddFencing<ShopDb>(configure);
+        return CreateScope(services);
+    }
 
     /// <summary>Guards the transaction, calls the handler, and commits, as an adapter would.</summary>
     protected Task RunAsync(Func<IFencedTransaction, Task> handler, ILockLease? lease = null, IServiceProvider? scope = null) =>
@@ -70,7 +82,8 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
 
     protected async Task BuyAsync(ShopDb db)
     {
-        (await db.Products.SingleAsync(product => product.Id == Id)).Stock--;
+        var product = await db.Products.SingleAsync(row => row.Id == Id);
+        product.Stock--;
         await db.SaveChangesAsync();
     }
 

@@ -7,7 +7,7 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
 {
     public bool IsMySql => Provider is Provider.MySqlConnector or Provider.MySqlData;
 
-    /// <summary>The statement that begins a transaction. In T-SQL, <c>BEGIN</c> alone opens a block.</summary>
+    /// <summary>Gets the statement that begins a transaction. In T-SQL, <c>BEGIN</c> alone opens a block.</summary>
     public string Begin => Provider == Provider.SqlServer ? "BEGIN TRANSACTION" : "BEGIN";
 
     /// <summary>Gets whether contexts use an execution strategy that retries every failure.</summary>
@@ -18,12 +18,12 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
         options.IgnoreManyProviders();
         _ = Provider switch
         {
-            Provider.PostgreSql => options.UseNpgsql(ConnectionString, npgsql => Retry(npgsql.ExecutionStrategy)),
-            Provider.MySqlConnector =>
-                options.UseMySql(ConnectionString, ServerVersion.Parse(IsMariaDb ? "10.6.0-mariadb" : "8.4.0"), mySql => Retry(mySql.ExecutionStrategy)),
-            Provider.MySqlData => options.UseMySQL(ConnectionString, mySql => Retry(mySql.ExecutionStrategy)),
-            Provider.SqlServer => options.UseSqlServer(ConnectionString, sqlServer => Retry(sqlServer.ExecutionStrategy)),
-            _ => options.UseSqlite(ConnectionString, sqlite => Retry(sqlite.ExecutionStrategy)),
+            Provider.PostgreSql => options.UseNpgsql(ConnectionString, npgsql => ConfigureRetries(npgsql.ExecutionStrategy)),
+            Provider.MySqlConnector => options.UseMySql(
+                ConnectionString, ServerVersion.Parse(IsMariaDb ? "10.6.0-mariadb" : "8.4.0"), mySql => ConfigureRetries(mySql.ExecutionStrategy)),
+            Provider.MySqlData => options.UseMySQL(ConnectionString, mySql => ConfigureRetries(mySql.ExecutionStrategy)),
+            Provider.SqlServer => options.UseSqlServer(ConnectionString, sqlServer => ConfigureRetries(sqlServer.ExecutionStrategy)),
+            _ => options.UseSqlite(ConnectionString, sqlite => ConfigureRetries(sqlite.ExecutionStrategy)),
         };
     }
 
@@ -39,22 +39,23 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
     public ShopDb NewShop() => new(Options<ShopDb>().Options);
 
     /// <summary>Terminates the connection of a context from outside, as a database restart would.</summary>
-    public async Task BreakAsync(DbContext victim)
+    public async Task BreakAsync(DbContext context)
     {
         if (Provider == Provider.Sqlite)
         {
-            await victim.Database.GetDbConnection().CloseAsync();
+            await context.Database.GetDbConnection().CloseAsync();
             return;
         }
 
         await using var other = NewShop();
         if (Provider == Provider.SqlServer)
         {
-            await ScalarAsync(other, ProvidedSqlServer.Kill((short)(await ScalarAsync(victim, "SELECT @@SPID"))!));
+            var session = await ScalarAsync(context, "SELECT @@SPID");
+            await ScalarAsync(other, ProvidedSqlServer.Kill((short)session!));
             return;
         }
 
-        var id = await ScalarAsync(victim, IsMySql ? "SELECT CONNECTION_ID()" : "SELECT pg_backend_pid()");
+        var id = await ScalarAsync(context, IsMySql ? "SELECT CONNECTION_ID()" : "SELECT pg_backend_pid()");
         await ScalarAsync(other, IsMySql ? $"KILL {id}" : $"SELECT pg_terminate_backend({id}, 30000)");
     }
 
@@ -81,13 +82,13 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
         return command;
     }
 
-    private void Retry<TBuilder>(Func<Func<ExecutionStrategyDependencies, IExecutionStrategy>, TBuilder> use)
+    private void ConfigureRetries<TBuilder>(Func<Func<ExecutionStrategyDependencies, IExecutionStrategy>, TBuilder> use)
     {
         if (Retries)
-            use(dependencies => new RetryEverything(dependencies));
+            use(dependencies => new AlwaysRetryStrategy(dependencies));
     }
 
-    private sealed class RetryEverything(ExecutionStrategyDependencies dependencies) : ExecutionStrategy(dependencies, 3, TimeSpan.Zero)
+    private sealed class AlwaysRetryStrategy(ExecutionStrategyDependencies dependencies) : ExecutionStrategy(dependencies, maxRetryCount: 3, TimeSpan.Zero)
     {
         protected override bool ShouldRetryOn(Exception exception) => true;
     }

@@ -12,17 +12,17 @@ public sealed class SqlServerTableTests
     {
         using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseSqlServer().IgnoreManyProviders().UseFencing().Options);
         using var source = SqlClientFactory.Instance.CreateDataSource("");
-        var scripts = new SqlFence(dialect: SqlFenceDialect.SqlServer).CreateTableScript + new SqlAnswerStore(source, SqlFenceDialect.SqlServer)
-            .CreateTableScript;
+        var fenceScript = new SqlFence(dialect: SqlFenceDialect.SqlServer).CreateTableScript;
+        var responseScript = new SqlAnswerStore(source, SqlFenceDialect.SqlServer).CreateTableScript;
 
-        var columns = ColumnsIn(scripts);
+        var columns = ParseColumns(fenceScript + responseScript);
 
         columns.Count.ShouldBe(9);
-        ColumnsIn(db.Database.GenerateCreateScript()).Where(column => !column.StartsWith("products.", StringComparison.Ordinal))
+        ParseColumns(db.Database.GenerateCreateScript()).Where(column => !column.StartsWith("products.", StringComparison.Ordinal))
             .ShouldBe(columns, ignoreOrder: true);
     }
 
-    private static List<string> ColumnsIn(string script)
+    private static List<string> ParseColumns(string script)
     {
         var columns = new Columns();
         new TSql160Parser(initialQuotedIdentifiers: true).Parse(new StringReader(script), out var errors).Accept(columns);
@@ -40,12 +40,14 @@ public sealed class SqlServerTableTests
                 .Select(key => key.Column.MultiPartIdentifier[0].Value);
             foreach (var column in node.Definition.ColumnDefinitions)
             {
-                var (name, type) = (column.ColumnIdentifier.Value, (SqlDataTypeReference)column.DataType);
+                var name = column.ColumnIdentifier.Value;
+                var type = (SqlDataTypeReference)column.DataType;
                 var isKey = keys.Contains(name) || column.Constraints.OfType<UniqueConstraintDefinition>().Any();
                 var isNullable = column.Constraints.OfType<NullableConstraintDefinition>().Single().Nullable;
+                var isGenerated = column.DefaultConstraint is not null || column.IdentityOptions is not null;
                 Found.Add(
-                    $"{node.SchemaObjectName.BaseIdentifier.Value}.{name} {type.SqlDataTypeOption}({type.Parameters.SingleOrDefault()?.Value}) {column.Collation?.Value} "
-                    + $"key {isKey}, null {isNullable}, generated {column.DefaultConstraint is not null || column.IdentityOptions is not null}");
+                    $"{node.SchemaObjectName.BaseIdentifier.Value}.{name} {type.SqlDataTypeOption}({type.Parameters.SingleOrDefault()?.Value}) "
+                    + $"{column.Collation?.Value} key {isKey}, null {isNullable}, generated {isGenerated}");
             }
         }
     }

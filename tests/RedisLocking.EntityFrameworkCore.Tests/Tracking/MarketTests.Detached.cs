@@ -20,10 +20,18 @@ public abstract partial class MarketTests
     [InlineData(false)]
     public async Task Soft_deleted_row_that_was_loaded_without_filters_can_be_restored(bool bySeller)
     {
-        await ChangeElsewhereAsync(offer => (offer.Seller.IsBlocked, offer.DeletedAt) = (bySeller, bySeller ? null : DateTime.UtcNow));
+        await ChangeElsewhereAsync(offer =>
+        {
+            offer.Seller.IsBlocked = bySeller;
+            offer.DeletedAt = bySeller ? null : DateTime.UtcNow;
+        });
         var offer = await LoadHiddenAsync(_db);
 
-        await SaveGuardedAsync(() => (offer.Seller.IsBlocked, offer.DeletedAt) = (false, null));
+        await SaveGuardedAsync(() =>
+        {
+            offer.Seller.IsBlocked = false;
+            offer.DeletedAt = null;
+        });
 
         (await _db.Offers.AnyAsync(stored => stored.Id == _id)).ShouldBeTrue();
     }
@@ -108,7 +116,8 @@ public abstract partial class MarketTests
     [MemberData(nameof(UseNames))]
     public async Task Using_a_deleted_entity_fails_the_transaction_even_if_the_exception_is_caught(string use)
     {
-        var (offer, sale) = (await LoadAsync(), new Sale { Id = -_id });
+        var offer = await LoadAsync();
+        var sale = new Sale { Id = -_id };
         await DeleteElsewhereAsync();
 
         await ShouldRejectAsync(() => GuardedAsync(async () =>
@@ -171,7 +180,11 @@ public abstract partial class MarketTests
             await _db.SaveChangesAsync();
         }
 
-        await SaveGuardedAsync(() => (offer.Seller, _) = (seller, _db.Add(new Sale { Offer = offer })));
+        await SaveGuardedAsync(() =>
+        {
+            _db.Add(new Sale { Offer = offer });
+            offer.Seller = seller;
+        });
 
         (await _db.Offers.CountAsync(stored => stored.Seller.Id == _sellerId)).ShouldBe(2);
     }
@@ -181,14 +194,16 @@ public abstract partial class MarketTests
     {
         var pool = new PooledDbContextFactory<MarketDb>(Options(_database).UseFencing().Options);
         await _db.DisposeAsync();
-        var first = _db = pool.CreateDbContext();
+        _db = pool.CreateDbContext();
+        var first = _db;
         var offer = await LoadAsync();
         await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = true);
         await GuardedAsync(() => Task.CompletedTask);
         await _db.DisposeAsync();
         offer.Stock--;
 
-        (_db = pool.CreateDbContext()).ShouldBeSameAs(first);
+        _db = pool.CreateDbContext();
+        _db.ShouldBeSameAs(first);
         await _db.SaveChangesAsync();
         await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = false);
         await LoadAsync();
@@ -207,21 +222,25 @@ public abstract partial class MarketTests
         await GuardedAsync(async () => (await ReadAsync(6)).Stock.ShouldBe(6));
 
         async Task<Result> ReadAsync(int stock) =>
-            (await _db.Set<Result>(type).FromSqlRaw(Quoted("SELECT 1 AS \"Id\", {0} AS \"Stock\""), stock).ToListAsync()).Single();
+            (await _db.Set<Result>(type).FromSqlRaw(QuoteIdentifiers("SELECT 1 AS \"Id\", {0} AS \"Stock\""), stock).ToListAsync()).Single();
     }
 
     [Fact]
     public async Task View_and_raw_SQL_results_are_reloaded_if_their_source_exists()
     {
-        await _db.Database.ExecuteSqlRawAsync(Quoted("CREATE VIEW offer_stocks AS SELECT \"Id\", \"Stock\" FROM \"Offers\""));
+        await _db.Database.ExecuteSqlRawAsync(QuoteIdentifiers("CREATE VIEW offer_stocks AS SELECT \"Id\", \"Stock\" FROM \"Offers\""));
         var row = await _db.Set<Result>("View").SingleAsync(row => row.Id == _id);
-        var sellers = await _db.Sellers.FromSqlRaw(Quoted("SELECT * FROM \"Sellers\" WHERE \"Id\" = {0}"), _sellerId).ToListAsync();
-        await ChangeElsewhereAsync(offer => (offer.Stock, offer.Seller.IsBlocked) = (7, true));
+        var sellers = await _db.Sellers.FromSqlRaw(QuoteIdentifiers("SELECT * FROM \"Sellers\" WHERE \"Id\" = {0}"), _sellerId).ToListAsync();
+        await ChangeElsewhereAsync(offer =>
+        {
+            offer.Stock = 7;
+            offer.Seller.IsBlocked = true;
+        });
 
         await GuardedAsync(() => Task.CompletedTask);
 
         (row.Stock, sellers.Single().IsBlocked).ShouldBe((7, true));
     }
 
-    private string Quoted(string sql) => _database.IsMySql ? sql.Replace('"', '`') : sql;
+    private string QuoteIdentifiers(string sql) => _database.IsMySql ? sql.Replace('"', '`') : sql;
 }

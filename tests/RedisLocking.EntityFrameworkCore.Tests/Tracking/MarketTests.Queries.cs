@@ -8,7 +8,8 @@ public abstract partial class MarketTests
     {
         await ElsewhereAsync(async db =>
         {
-            var (seller, tag) = (await db.Sellers.FindAsync(_sellerId), new Tag());
+            var seller = await db.Sellers.FindAsync(_sellerId);
+            var tag = new Tag();
             db.AddRange(Enumerable.Range(1, 999).Select(_ => new Offer { Seller = seller!, Address = new(), Notes = { new() }, Tags = { tag } }));
         });
         var seller = await _db.Sellers.Include(seller => seller.Offers).ThenInclude(offer => offer.Tags).SingleAsync(seller => seller.Id == _sellerId);
@@ -40,7 +41,8 @@ public abstract partial class MarketTests
         (await CountAsync(GuardAsync)).ShouldBe(2);
         seats.ShouldAllBe(seat => seat.Number == seat.Place);
 
-        seats.ForEach(seat => seat.Number++);
+        foreach (var seat in seats)
+            seat.Number++;
         await ElsewhereAsync(db => db.Set<Seat>().Find(row, 1000)!.Number = 0);
         (await CountAsync(() => ShouldRejectAsync(GuardAsync, "Seat is Modified"))).ShouldBe(2);
     }

@@ -31,7 +31,8 @@ public abstract partial class MarketTests
         void Change()
         {
             offer.Words.Add("sale");
-            (offer.Picture[0], offer.Details!.Number) = (2, 4);
+            offer.Picture[0] = 2;
+            offer.Details!.Number = 4;
         }
     }
 
@@ -62,7 +63,11 @@ public abstract partial class MarketTests
         offer.Words.Add("mine");
         _db.Update(offer);
         await _db.SaveChangesAsync();
-        await ChangeElsewhereAsync(offer => (offer.Words, offer.Secret) = (["theirs"], ["theirs"]));
+        await ChangeElsewhereAsync(offer =>
+        {
+            offer.Words = ["theirs"];
+            offer.Secret = ["theirs"];
+        });
 
         await GuardedAsync(() => Task.CompletedTask);
 
@@ -110,9 +115,18 @@ public abstract partial class MarketTests
     public async Task Cached_entity_is_changed_starting_from_its_current_database_values(bool byUpdate)
     {
         var offer = _db.Attach(await StoredAsync()).Entity;
-        await ChangeElsewhereAsync(offer => (offer.Stock, offer.Refund) = (50, 3));
+        await ChangeElsewhereAsync(offer =>
+        {
+            offer.Stock = 50;
+            offer.Refund = 3;
+        });
 
-        await SaveGuardedAsync(() => _ = (offer.Stock--, byUpdate ? _db.Update(offer) : null));
+        await SaveGuardedAsync(() =>
+        {
+            offer.Stock--;
+            if (byUpdate)
+                _db.Update(offer);
+        });
 
         var stored = await StoredAsync();
         (stored.Stock, stored.Refund).ShouldBe((49, 3));
@@ -128,7 +142,8 @@ public abstract partial class MarketTests
         await GuardedAsync(async () =>
         {
             var offer = await LoadAsync();
-            (offer.Stock, offer.Address!.Number) = (10, 11);
+            offer.Stock = 10;
+            offer.Address!.Number = 11;
             _db.Add(new Sale());
             await _db.SaveChangesAsync();
             await ChangeElsewhereAsync(offer => offer.Refund = 3);
@@ -149,11 +164,16 @@ public abstract partial class MarketTests
         _db.ChangeTracker.AutoDetectChangesEnabled = false;
         var offer = await LoadHiddenAsync(_db);
         offer.Seller.IsBlocked = true;
-        await ChangeElsewhereAsync(offer => (offer.Stock, offer.Address!.Number) = (7, 8));
+        await ChangeElsewhereAsync(offer =>
+        {
+            offer.Stock = 7;
+            offer.Address!.Number = 8;
+        });
 
         await GuardedAsync(() => _db.SaveChangesAsync());
 
-        (offer.Stock, offer.Address!.Number, offer.Seller.IsBlocked, (await StoredAsync()).Seller.IsBlocked).ShouldBe((7, 8, true, false));
+        var stored = await StoredAsync();
+        (offer.Stock, offer.Address!.Number, offer.Seller.IsBlocked, stored.Seller.IsBlocked).ShouldBe((7, 8, true, false));
     }
 
     [Fact]
@@ -174,7 +194,8 @@ public abstract partial class MarketTests
         await ElsewhereAsync(db =>
         {
             var other = db.Set<Counter>().Include(counter => counter.Lines).Single(counter => counter.Id == _id);
-            (other.Number, other.Lines[0]) = (5, new() { Number = 9 });
+            other.Number = 5;
+            other.Lines[0] = new() { Number = 9 };
         });
 
         await GuardedAsync(async () =>

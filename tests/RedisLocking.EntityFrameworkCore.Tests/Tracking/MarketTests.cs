@@ -18,7 +18,8 @@ public abstract partial class MarketTests(Databases databases, Provider provider
         _database = await databases.OfClassAsync(provider, GetType(), database => new MarketDb(Options(database).Options));
         var offer = new Offer { Seller = new(), Address = new() };
         await ElsewhereAsync(db => db.Add(offer));
-        (_id, _sellerId) = (offer.Id, offer.Seller.Id);
+        _id = offer.Id;
+        _sellerId = offer.Seller.Id;
         _db = new(Options(_database).UseFencing().AddInterceptors(_commands).Options);
     }
 
@@ -61,9 +62,17 @@ public abstract partial class MarketTests(Databases databases, Provider provider
         return await LoadHiddenAsync(db);
     }
 
-    private Task ChangeElsewhereAsync(Action<Offer> change) => ElsewhereAsync(async db => change(await LoadHiddenAsync(db)));
+    private Task ChangeElsewhereAsync(Action<Offer> change) => ElsewhereAsync(async db =>
+    {
+        var offer = await LoadHiddenAsync(db);
+        change(offer);
+    });
 
-    private Task DeleteElsewhereAsync() => ElsewhereAsync(async db => { db.Remove(await LoadHiddenAsync(db)); });
+    private Task DeleteElsewhereAsync() => ElsewhereAsync(async db =>
+    {
+        var offer = await LoadHiddenAsync(db);
+        db.Remove(offer);
+    });
 
     private Task ElsewhereAsync(Action<MarketDb> change) => ElsewhereAsync(db =>
     {

@@ -34,7 +34,7 @@ public abstract partial class ReloadTests
         { "a complex element is added", "a complex element is added" },
     };
 
-    public static TheoryData<string, string> Neighbors => new()
+    public static TheoryData<string, string> NonConflictingChanges => new()
     {
         { "an owned object", "a complex value" },
         { "an owned object is replaced", "JSON" },
@@ -108,7 +108,8 @@ public abstract partial class ReloadTests
         var missing = _db.Remove(new Customer { Id = -1 });
         await Should.ThrowAsync<DbUpdateConcurrencyException>(() => _db.SaveChangesAsync());
         _order.Labels.Clear();
-        (missing.State, _db.Entry(_order).State) = (EntityState.Detached, EntityState.Unchanged);
+        missing.State = EntityState.Detached;
+        _db.Entry(_order).State = EntityState.Unchanged;
         await _db.SaveChangesAsync();
         _order.Labels.Add("mine");
 
@@ -176,7 +177,7 @@ public abstract partial class ReloadTests
     }
 
     [Theory]
-    [MemberData(nameof(Neighbors))]
+    [MemberData(nameof(NonConflictingChanges))]
     public async Task Nested_guard_saves_a_change_that_does_not_conflict_with_another_transaction(string mine, string theirs)
     {
         await using var transaction = await BeginGuardedAsync();
@@ -209,8 +210,11 @@ public abstract partial class ReloadTests
         await using var transaction = await BeginGuardedAsync();
         Changes[change](_order);
         await _db.SaveChangesAsync();
-        (_order.Address, _order.Price, _order.Discounts[0].Number) = (new() { Number = 20 }, new() { Number = 21 }, 22);
-        (_order.Document ??= new()).Number = 23;
+        _order.Address = new() { Number = 20 };
+        _order.Price = new() { Number = 21 };
+        _order.Discounts[0].Number = 22;
+        _order.Document ??= new();
+        _order.Document.Number = 23;
 
         await _db.GuardAsync(FakeLease.New());
 
@@ -228,7 +232,12 @@ public abstract partial class ReloadTests
         _db.ChangeTracker.Clear();
         var id = state == EntityState.Added ? new(Guid.NewGuid()) : _id;
         var order = new Order { Id = id, Address = new() { Number = 7 }, Document = new() { Number = 7 }, Price = new() { Number = 7 } };
-        _ = state switch { EntityState.Added => _db.Add(order), EntityState.Modified => _db.Update(order), _ => _db.Remove(order) };
+        if (state == EntityState.Added)
+            _db.Add(order);
+        else if (state == EntityState.Modified)
+            _db.Update(order);
+        else
+            _db.Remove(order);
 
         await _db.GuardAsync(FakeLease.New());
 

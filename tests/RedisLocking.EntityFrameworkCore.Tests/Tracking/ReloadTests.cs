@@ -13,11 +13,19 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
         ["an owned object is removed"] = order => order.Address = null,
         ["an owned object is replaced"] = order => order.Address = new() { Number = 9 },
         ["an owned object is added"] = order => order.Notes[1].Author = new() { Number = 9 },
-        ["an owned element"] = order => (order.Notes[1].Number, order.Notes[0].Author!.Number) = (8, 9),
+        ["an owned element"] = order =>
+        {
+            order.Notes[1].Number = 8;
+            order.Notes[0].Author!.Number = 9;
+        },
         ["what an owned element owns is removed"] = order => order.Notes[0].Author = null,
         ["an owned element is removed"] = order => order.Notes.RemoveAt(0),
         ["an owned element is added"] = order => order.Notes.Add(new() { Number = 9 }),
-        ["JSON"] = order => (order.Document!.Number, order.Document.Pages[1].Number) = (8, 9),
+        ["JSON"] = order =>
+        {
+            order.Document!.Number = 8;
+            order.Document.Pages[1].Number = 9;
+        },
         ["JSON is removed"] = order => order.Document = null,
         ["a JSON element is removed"] = order => order.Document!.Pages.RemoveAt(0),
         ["a JSON element in the middle is removed"] = order => order.Document!.Pages.RemoveAt(1),
@@ -110,8 +118,10 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
         _db.ChangeTracker.HasChanges().ShouldBeFalse();
         _db.ChangeTracker.AutoDetectChangesEnabled = true;
 
+        var savedRows = await _db.SaveChangesAsync();
+
         // EF Core doesn't detect that JSON elements were reordered.
-        if (await _db.SaveChangesAsync() > 0 || change != "JSON elements are reordered")
+        if (savedRows > 0 || change != "JSON elements are reordered")
             await ShouldBeAsStoredAsync();
     }
 
@@ -163,11 +173,19 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     [Fact]
     public async Task Objects_that_the_application_references_remain_tracked_after_a_guard()
     {
-        var (address, note, page, discount, line) = (_order.Address!, _order.Notes[1], _order.Document!.Pages[1], _order.Discounts[0], _order.Lines[1]);
+        var address = _order.Address!;
+        var note = _order.Notes[1];
+        var page = _order.Document!.Pages[1];
+        var discount = _order.Discounts[0];
+        var line = _order.Lines[1];
         await ChangeElsewhereAsync((_, order) => Changes["JSON"](order));
 
         await GuardAsync();
-        (address.Number, note.Number, page.Number, discount.Number, line.Number) = (11, 12, 13, 14, 15);
+        address.Number = 11;
+        note.Number = 12;
+        page.Number = 13;
+        discount.Number = 14;
+        line.Number = 15;
         await _db.SaveChangesAsync();
 
         (_order.Address, _order.Notes[1], _order.Document.Pages[1], _order.Discounts[0], _order.Lines[1]).ShouldBe((address, note, page, discount, line));
@@ -177,8 +195,11 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     [Fact]
     public async Task Guard_reloads_shadow_properties()
     {
-        await ChangeElsewhereAsync(
-            (db, order) => db.Entry(order).Property("Shadow").CurrentValue = db.Entry(order.Address!).Property("Shadow").CurrentValue = "new");
+        await ChangeElsewhereAsync((db, order) =>
+        {
+            db.Entry(order.Address!).Property("Shadow").CurrentValue = "new";
+            db.Entry(order).Property("Shadow").CurrentValue = "new";
+        });
 
         await GuardAsync();
 
@@ -189,9 +210,15 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Guard_detaches_an_entity_that_was_deleted(bool softly)
+    public async Task Guard_detaches_an_entity_that_was_deleted(bool isSoftDelete)
     {
-        await ChangeElsewhereAsync((db, order) => _ = softly ? order.IsCancelled = true : db.Remove(order) is null);
+        await ChangeElsewhereAsync((db, order) =>
+        {
+            if (isSoftDelete)
+                order.IsCancelled = true;
+            else
+                db.Remove(order);
+        });
 
         await GuardAsync();
 
@@ -203,7 +230,11 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
 
     private async Task<Order> LoadAsync(OrdersDb db)
     {
-        var order = await db.Orders.Include(order => order.Customer).Include(order => order.Lines).Include(order => order.Tags).AsSplitQuery()
+        var order = await db.Orders
+            .Include(order => order.Customer)
+            .Include(order => order.Lines)
+            .Include(order => order.Tags)
+            .AsSplitQuery()
             .SingleAsync(order => order.Id == _id);
         Sort(order);
         return order;

@@ -4,37 +4,38 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 internal static class Allowances
 {
     /// <summary>Returns whether a warning explains the gap that let another holder run between a request's read and its write.</summary>
-    /// <remarks>Warning 109, about a second commit under one lease, is only advice and explains no gap.</remarks>
-    public static bool ExplainsGap(int warning, VisitKind visit, LockAcquisition hold, Scenario scenario) => warning switch
+    /// <remarks><see cref="LogEventIds.SecondCommit"/> is only advice, and explains no gap.</remarks>
+    public static bool ExplainsGap(int warning, VisitKind visit, LockAcquisition acquisition, Scenario scenario) => warning switch
     {
         // An entity from before the lock, or a read without a recorded token, doesn't stop a previous holder. The write is still checked.
-        104 or 110 => visit == VisitKind.EarlierHolder,
+        LogEventIds.LoadedBeforeLock or LogEventIds.ReadWithoutToken => visit == VisitKind.EarlierHolder,
 
         // SQL that contains its own commit is only checked beforehand.
-        105 => visit is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss,
+        LogEventIds.UnguardedSql => visit is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss,
 
         // Read locks and permits do not fence.
-        106 => !hold.Request.IsExclusive,
+        LogEventIds.ManyHolders => !acquisition.Request.IsExclusive,
 
         // Opening the connection records the token, which protects Dapper's reads. Its writes outside of a transaction aren't checked.
-        111 when visit != VisitKind.EarlierHolder || hold.HasDirectWrite => hold.HasDirectWrite,
+        LogEventIds.ConnectionOpened when visit != VisitKind.EarlierHolder || acquisition.HasDirectWrite => acquisition.HasDirectWrite,
 
         // That token isn't recorded in a TransactionScope, nor again after SQL that switches the schema.
-        111 => scenario.AllSteps.Any(step => step.Act is Act.TransactionScope or Act.SetSearchPathOrUseByDapper or Act.SetSearchPathOrUse or Act.SetConfig),
+        LogEventIds.ConnectionOpened =>
+            scenario.AllSteps.Any(step => step.Act is Act.TransactionScope or Act.SetSearchPathOrUseByDapper or Act.SetSearchPathOrUse or Act.SetConfig),
         _ => false,
     };
 
     /// <summary>Returns whether a gap is a documented limit for which the library logs no warning.</summary>
-    public static bool NeedsNoWarning(LockAcquisition hold, ScenarioRun play, Scenario scenario) =>
+    public static bool NeedsNoWarning(LockAcquisition acquisition, ScenarioRun run, Scenario scenario) =>
 
         // The library doesn't see commands on a connection that was open before the lock.
-        hold.HasUsedOlderConnection
+        acquisition.HasUsedOlderConnection
 
         // It also doesn't see what Dapper sends under a read lock or a permit, which are never fenced.
-        || (!hold.Request.IsExclusive && scenario.AllSteps.Any(step => step.Act == Act.DapperExecute))
+        || (!acquisition.Request.IsExclusive && scenario.AllSteps.Any(step => step.Act == Act.DapperExecute))
 
         // A write under a read lock or a permit may be fenced by another lock.
-        || (!hold.Request.IsExclusive && play.Holds.Exists(other => other.Request.IsExclusive));
+        || (!acquisition.Request.IsExclusive && run.Holds.Exists(other => other.Request.IsExclusive));
 
     /// <summary>Returns whether a step can fail without a newer holder, because its lease is known to be lost.</summary>
     /// <remarks><c>SqlFence</c> and <c>[Fenced]</c> check the lease in addition to the fence row.</remarks>

@@ -10,7 +10,7 @@ internal sealed class LockAcquisition(LockedRequest request, ILockLease lease, S
 
     public ILockLease Lease => lease;
 
-    /// <summary>The rows that only this request and the code inside it write.</summary>
+    /// <summary>Gets the rows that only this request and the code inside it write.</summary>
     public HashSet<int> Rows { get; } = [];
 
     /// <summary>Gets the numbers of the databases that the request has read from.</summary>

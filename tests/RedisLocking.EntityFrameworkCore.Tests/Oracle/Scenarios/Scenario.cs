@@ -89,8 +89,15 @@ internal sealed record Scenario(Setup Setup, IReadOnlyList<Node> Steps)
     public bool Has(Setup setup) => Setup.HasFlag(setup);
 
     /// <summary>Returns the scenarios that have one step or one setting fewer.</summary>
-    public IEnumerable<Scenario> Smaller() => Smaller(Steps).Select(steps => this with { Steps = steps })
-        .Concat(((Setup[])[Setup.PoolOfOne, Setup.FenceRowsExist]).Where(Has).Select(setup => this with { Setup = Setup & ~setup }));
+    public IEnumerable<Scenario> Smaller()
+    {
+        foreach (var steps in Smaller(Steps))
+            yield return this with { Steps = steps };
+
+        Setup[] removable = [Setup.PoolOfOne, Setup.FenceRowsExist];
+        foreach (var setup in removable.Where(Has))
+            yield return this with { Setup = Setup & ~setup };
+    }
 
     public override string ToString()
     {
@@ -116,8 +123,15 @@ internal sealed record Scenario(Setup Setup, IReadOnlyList<Node> Steps)
         steps.Select((_, index) => Replace(steps, index, []))
             .Concat(steps.SelectMany((step, index) => Replacements(step).Select(others => Replace(steps, index, others))));
 
-    private static IEnumerable<IReadOnlyList<Node>> Replacements(Node step) =>
-        step.Body.Count == 0 ? [] : Smaller(step.Body).Select(body => (IReadOnlyList<Node>)[step with { Body = body }]).Prepend(step.Body);
+    private static IEnumerable<IReadOnlyList<Node>> Replacements(Node step)
+    {
+        if (step.Body.Count == 0)
+            yield break;
+
+        yield return step.Body;
+        foreach (var body in Smaller(step.Body))
+            yield return [step with { Body = body }];
+    }
 
     private static Node[] Replace(IReadOnlyList<Node> steps, int index, IReadOnlyList<Node> others) =>
         [.. steps.Take(index), .. others, .. steps.Skip(index + 1)];

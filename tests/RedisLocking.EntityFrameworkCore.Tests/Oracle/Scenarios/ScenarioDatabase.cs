@@ -8,11 +8,11 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 /// <summary>Represents a database, or a schema on PostgreSQL, with a separate fence table. It has a connection that no request uses.</summary>
 internal sealed class ScenarioDatabase : IAsyncDisposable
 {
-    private static readonly string Start =
+    private static readonly string ResetSql =
         $"DELETE FROM lock_fence; DELETE FROM articles WHERE id > {StoreDb.Rows}; "
         + $"UPDATE articles SET stock = {StoreDb.FullStock} WHERE stock <> {StoreDb.FullStock};";
 
-    private static readonly string OldFences = "INSERT INTO lock_fence (resource, token, lease_id, guarded_at) VALUES "
+    private static readonly string InsertOldFencesSql = "INSERT INTO lock_fence (resource, token, lease_id, guarded_at) VALUES "
         + string.Join(", ", LockedRequest.Names.Select(name => $"('{name}', 1, 'old', '2020-01-01')")) + ";";
 
     private readonly DbConnection _connection;
@@ -56,18 +56,20 @@ internal sealed class ScenarioDatabase : IAsyncDisposable
     public static async Task<ScenarioDatabase[]> CreateAsync(Databases databases, Provider provider)
     {
         var first = await databases.NewAsync(provider);
-        var places = new ScenarioDatabase[3];
-        for (var number = 0; number < places.Length; number++)
+        var created = new ScenarioDatabase[3];
+        for (var number = 0; number < created.Length; number++)
         {
-            places[number] = new ScenarioDatabase(
-                provider == Provider.PostgreSql
-                    ? first with { ConnectionString = $"{first.ConnectionString};Search Path=place{number}" }
-                    : await databases.NewAsync(provider),
-                number);
-            await places[number].FillAsync();
+            TestDatabase database;
+            if (provider == Provider.PostgreSql)
+                database = first with { ConnectionString = $"{first.ConnectionString};Search Path=place{number}" };
+            else
+                database = await databases.NewAsync(provider);
+
+            created[number] = new ScenarioDatabase(database, number);
+            await created[number].FillAsync();
         }
 
-        return places;
+        return created;
     }
 
     /// <summary>
@@ -80,7 +82,7 @@ internal sealed class ScenarioDatabase : IAsyncDisposable
         _ => $";Command Timeout=5{(isPoolOfOne ? ";Max Pool Size=1;Connect Timeout=3" : "")}",
     };
 
-    public void Reset(bool withFences) => Execute($"{Database.Begin}; {Start} {(withFences ? OldFences : "")} COMMIT");
+    public void Reset(bool withFences) => Execute($"{Database.Begin}; {ResetSql} {(withFences ? InsertOldFencesSql : "")} COMMIT");
 
     public void DropTables()
     {

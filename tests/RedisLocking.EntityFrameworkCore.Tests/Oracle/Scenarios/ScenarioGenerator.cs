@@ -2,28 +2,34 @@ using CsCheck;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
-/// <summary>Generates the scenario for a seed. It can generate steps on which plain EF Core would deadlock, because <see cref="ScenarioRun"/> skips those.</summary>
+/// <summary>
+/// Generates the scenario for a seed. It can generate steps on which plain EF Core would deadlock, because <see cref="ScenarioRun"/> skips those.
+/// </summary>
 internal sealed class ScenarioGenerator
 {
-    private readonly PCG _dice;
+    private readonly PCG _random;
     private readonly Provider _provider;
 
-    // The seed is scattered, because adjacent generator states produce similar first numbers.
-    private ScenarioGenerator(Provider provider, int seed) =>
-        (_provider, _dice) = (provider, new PCG(2, unchecked((ulong)(seed + 1) * 0x9E3779B97F4A7C15)));
+    private ScenarioGenerator(Provider provider, int seed)
+    {
+        _provider = provider;
 
-    private int OnServer => _provider == Provider.Sqlite ? 0 : 1;
+        // The seed is scattered, because adjacent generator states produce similar first numbers.
+        _random = new PCG(2, unchecked((ulong)(seed + 1) * 0x9E3779B97F4A7C15));
+    }
 
-    private int OnPostgreSql => _provider == Provider.PostgreSql ? 1 : 0;
+    private int ServerWeight => _provider == Provider.Sqlite ? 0 : 1;
+
+    private int PostgreSqlWeight => _provider == Provider.PostgreSql ? 1 : 0;
 
     public static Scenario Generate(Provider provider, int seed) => new ScenarioGenerator(provider, seed).Generate();
 
     private Scenario Generate()
     {
-        var setup = Pick((2, Setup.None), (OnServer, Setup.PoolOfOne)) | Pick((1, Setup.None), (1, Setup.FenceRowsExist));
+        var setup = Pick((2, Setup.None), (ServerWeight, Setup.PoolOfOne)) | Pick((1, Setup.None), (1, Setup.FenceRowsExist));
 
         // Creating tables takes as long as ten other scenarios, so it is rare.
-        return _dice.Next(40) switch
+        return _random.Next(40) switch
         {
             0 => new Scenario(setup | Setup.TenantIsEmpty, NewTenant()),
             1 or 2 when _provider != Provider.Sqlite => new Scenario(setup | Setup.PoolOfOne, ContextsInTurn()),
@@ -67,30 +73,33 @@ internal sealed class ScenarioGenerator
 
     private Node[] Read() => Step(Pick((3, Act.Query), (1, Act.FromSql), (2, Act.DapperQuery)));
 
-    private Node[] Write() => OneOf((1, () => [.. Change(), .. Save()]), (1, () => Step(Any(Act.ExecuteUpdate, Act.ExecuteSql, Act.DapperExecute))));
+    private Node[] Write() => OneOf(
+        (1, () => [.. Change(), .. Save()]),
+        (1, () => Step(PickAny(Act.ExecuteUpdate, Act.ExecuteSql, Act.DapperExecute))));
 
     private Node[] Change() => Step(Pick((4, Act.LoadAndChange), (1, Act.Add)));
 
     private Node[] Save() => Step(Act.SaveChanges);
 
-    private Node[] SecondContext(Node[] body) => Step(Any(Act.ContextOfFactory, Act.ContextOfNewScope), body);
+    private Node[] SecondContext(Node[] body) => Step(PickAny(Act.ContextOfFactory, Act.ContextOfNewScope), body);
 
-    private Node[] InTransaction(Node[] body) => Step(Pick((4, Act.Transaction), (1, Act.TransactionRolledBack), (3 * OnServer, Act.TransactionScope)), body);
+    private Node[] InTransaction(Node[] body) =>
+        Step(Pick((4, Act.Transaction), (1, Act.TransactionRolledBack), (3 * ServerWeight, Act.TransactionScope)), body);
 
     private Node[] Tenant()
     {
-        var move = Pick(
-            (2, Act.SetConnectionString), (3, Act.SetStringOfDbConnection), (3 * OnServer, Act.SetSearchPathOrUse),
-            (OnServer, Act.SetSearchPathOrUseByDapper), (3 * OnPostgreSql, Act.SetLocalSearchPath), (2 * OnPostgreSql, Act.SetConfig));
+        var tenantSwitch = Pick(
+            (2, Act.SetConnectionString), (3, Act.SetStringOfDbConnection), (3 * ServerWeight, Act.SetSearchPathOrUse),
+            (ServerWeight, Act.SetSearchPathOrUseByDapper), (3 * PostgreSqlWeight, Act.SetLocalSearchPath), (2 * PostgreSqlWeight, Act.SetConfig));
         Node[] work = [.. Read(), .. Body(depth: 1, max: 1), .. Write()];
         Node[] send = OneOf(
-            (4, () => Step(Act.SendMutex, [.. Maybe(Read), .. Keeping([.. Maybe(Read), .. Step(move), .. work])])),
-            (2, () => Keeping(Step(Act.SendMutex, [.. Maybe(Read), .. Step(move), .. work]))),
-            (1, () => Keeping([.. Step(move), .. Step(Act.SendMutex, work)])));
+            (4, () => Step(Act.SendMutex, [.. Maybe(Read), .. InSwitchedSession([.. Maybe(Read), .. Step(tenantSwitch), .. work])])),
+            (2, () => InSwitchedSession(Step(Act.SendMutex, [.. Maybe(Read), .. Step(tenantSwitch), .. work]))),
+            (1, () => InSwitchedSession([.. Step(tenantSwitch), .. Step(Act.SendMutex, work)])));
         return [.. send, .. Maybe(LateSave)];
 
         // A schema that SQL has selected applies only to its transaction or its open connection.
-        Node[] Keeping(Node[] steps) => move switch
+        Node[] InSwitchedSession(Node[] steps) => tenantSwitch switch
         {
             Act.SetConnectionString or Act.SetStringOfDbConnection => steps,
             Act.SetLocalSearchPath => InTransaction(steps),
@@ -103,13 +112,13 @@ internal sealed class ScenarioGenerator
     {
         var body = Repeat(1, 4, () => OneOf(
             (6, SavedStatement),
-            (1, () => Step(Any(Act.SendOtherMutex, Act.SendWrite, Act.SendPermits), SavedStatement())),
+            (1, () => Step(PickAny(Act.SendOtherMutex, Act.SendWrite, Act.SendPermits), SavedStatement())),
             (1, () => Repeat(2, 3, () => Step(Act.SendPermitsWithMinHold, Maybe(SavedStatement)))),
             (1, () => Step(Act.BackgroundTaskThatSavesLater, Change()))));
         var send = Step(Act.SendFenced, body);
         return
         [
-            .. OneOf((3, Nothing), (1, () => Step(Any(Act.SetConnectionString, Act.SetStringOfDbConnection)))),
+            .. OneOf((3, Nothing), (1, () => Step(PickAny(Act.SetConnectionString, Act.SetStringOfDbConnection)))),
             .. OneOf((3, () => send), (1, () => InTransaction(send)), (1, () => Step(Act.OpenConnection, send))),
         ];
     }
@@ -117,10 +126,10 @@ internal sealed class ScenarioGenerator
     // Consecutive requests for one lock encounter the leases that the previous ones have left held.
     private Node[] Series()
     {
-        var locks = Any<Act[]>(
+        var locks = PickAny<Act[]>(
             [Act.SendPermitsWithMinHold], [Act.SendPermitsWithMinHold], [Act.SendMutexWithMinHold], [Act.SendRead, Act.SendWrite], [Act.SendPermits],
             [Act.SendMutex, Act.SendOtherMutex]);
-        var sends = Repeat(3, 4, () => Step(Any(locks), Maybe(Statement)));
+        var sends = Repeat(3, 4, () => Step(PickAny(locks), Maybe(Statement)));
         return [.. OneOf((3, () => InTransaction(sends)), (1, () => sends)), .. Maybe(LateSave)];
     }
 
@@ -135,8 +144,8 @@ internal sealed class ScenarioGenerator
     private Node[] NewTenant()
     {
         Node[] create = OneOf(
-            (3, () => Step(Act.Migrate)), (1, () => Step(Act.EnsureCreated)), (2, () => Step(Any(Act.RunCreateScript, Act.CreateTables))),
-            (1, () => Step(Act.Transaction, Step(Any(Act.RunCreateScript, Act.CreateTables)))));
+            (3, () => Step(Act.Migrate)), (1, () => Step(Act.EnsureCreated)), (2, () => Step(PickAny(Act.RunCreateScript, Act.CreateTables))),
+            (1, () => Step(Act.Transaction, Step(PickAny(Act.RunCreateScript, Act.CreateTables)))));
         Node[] work = [.. Maybe(() => Step(Act.QueryCatalog)), .. create, .. Maybe(SavedStatement)];
         return OneOf(
             (1, () => [.. Step(Act.SetConnectionString), .. Step(Act.SendMutex, work)]),
@@ -145,16 +154,20 @@ internal sealed class ScenarioGenerator
 
     private static Node[] Nothing() => [];
 
-    private Node[] Step(Act act, Node[]? body = null) => [new Node(act, IsAsync: _dice.Next(2) == 0, body ?? [])];
+    private Node[] Step(Act act, Node[]? body = null) => [new Node(act, IsAsync: _random.Next(2) == 0, body ?? [])];
 
     private Node[] Maybe(Func<Node[]> steps) => OneOf((1, steps), (1, Nothing));
 
-    private Node[] Repeat(int min, int max, Func<Node[]> steps) =>
-        [.. Enumerable.Range(0, min + (int)_dice.Next((uint)(max - min + 1))).SelectMany(_ => steps())];
+    private Node[] Repeat(int min, int max, Func<Node[]> steps)
+    {
+        var count = min + (int)_random.Next((uint)(max - min + 1));
+        return [.. Enumerable.Range(0, count).SelectMany(_ => steps())];
+    }
 
     private Node[] OneOf(params (int Weight, Func<Node[]> Steps)[] choices) => Pick(choices)();
 
-    private T Any<T>(params T[] choices) => choices[_dice.Next((uint)choices.Length)];
+    private T PickAny<T>(params T[] choices) => choices[_random.Next((uint)choices.Length)];
 
-    private T Pick<T>(params (int Weight, T Value)[] choices) => Any([.. choices.SelectMany(choice => Enumerable.Repeat(choice.Value, choice.Weight))]);
+    private T Pick<T>(params (int Weight, T Value)[] choices) =>
+        PickAny([.. choices.SelectMany(choice => Enumerable.Repeat(choice.Value, choice.Weight))]);
 }

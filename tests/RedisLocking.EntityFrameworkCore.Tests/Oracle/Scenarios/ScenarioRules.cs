@@ -15,13 +15,13 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     /// <summary>Gets the number of scenarios that were skipped because they also fail in the database with plain EF Core.</summary>
     public int Invalid { get; private set; }
 
-    /// <summary>How many waiters have run.</summary>
+    /// <summary>Gets the number of waiters that have run.</summary>
     public int Waiters { get; private set; }
 
-    /// <summary>How many scenarios have failed because a later holder had read.</summary>
+    /// <summary>Gets the number of scenarios that have failed because a later holder had read.</summary>
     public int Rejections { get; private set; }
 
-    /// <summary>How many earlier holders were stopped by a read of the scenario.</summary>
+    /// <summary>Gets the number of previous holders that a read of the scenario has stopped.</summary>
     public int StoppedHolders { get; private set; }
 
     /// <summary>Gets the number of gaps that a warning has explained.</summary>
@@ -30,23 +30,24 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     /// <summary>
     /// Checks the scenario alone, and with the visits that the seed selects. A previous holder always visits after the first read in a tenant.
     /// </summary>
-    public Task<Violation?> CheckAsync(Scenario scenario, int seed) => CheckAsync(scenario, chances => chances
+    public Task<Violation?> CheckAsync(Scenario scenario, int seed) => CheckAsync(scenario, visits => visits
         .GroupBy(visit => visit.Kind)
         .Where(kind => kind.Key != (seed % 2 == 0 ? VisitKind.LaterHolderAfterLoss : VisitKind.LossWithoutOtherHolder))
         .Select(kind => kind.ElementAt(seed / 2 % kind.Count()))
-        .Union(chances.Where(visit => visit is { Kind: VisitKind.EarlierHolder, Place.Number: > 0 }).Take(1))
+        .Union(visits.Where(visit => visit is { Kind: VisitKind.EarlierHolder, Place.Number: > 0 }).Take(1))
         .OrderBy(visit => visit.Kind));
 
     /// <summary>Removes parts of a scenario for as long as it still violates the same rule at some moment.</summary>
-    public async Task<Violation> ShrinkAsync(Violation breach)
+    public async Task<Violation> ShrinkAsync(Violation violation)
     {
-        foreach (var smaller in breach.Scenario.Smaller())
+        foreach (var smaller in violation.Scenario.Smaller())
         {
-            if (await CheckAsync(smaller, chances => chances.Where(visit => visit.Kind == breach.Visit)) is { } found && found.Rule == breach.Rule)
+            var found = await CheckAsync(smaller, visits => visits.Where(visit => visit.Kind == violation.Visit));
+            if (found is not null && found.Rule == violation.Rule)
                 return await ShrinkAsync(found);
         }
 
-        return breach;
+        return violation;
     }
 
     private static bool ReportsLoss(Exception? failure) => Outcome.Causes(failure).Any(cause => cause is LockLostException);
@@ -60,7 +61,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     }
 
     // A visitor needs the tables to exist from the beginning.
-    private static bool CanMeet(Scenario scenario, Visit visit) => !scenario.Has(Setup.TenantIsEmpty) || visit.Place.Number == 0;
+    private static bool CanVisit(Scenario scenario, Visit visit) => !scenario.Has(Setup.TenantIsEmpty) || visit.Place.Number == 0;
 
     private async Task<Violation?> CheckAsync(Scenario scenario, Func<Visit[], IEnumerable<Visit>> choose)
     {
@@ -74,14 +75,15 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
 
         var alone = await runner.RunAsync(scenario, hasFencing: true);
         if (alone.Compare(plain) is { } difference)
-            return new Violation(scenario, null, "Alone, it differs from plain EF Core.", difference);
-        if (alone.LateRelease is { } overstay)
-            return new Violation(scenario, null, "Alone, a lock outlasts its work.", overstay);
+            return new Violation(scenario, Visit: null, "Alone, it differs from plain EF Core.", difference);
+        if (alone.LateRelease is { } lateRelease)
+            return new Violation(scenario, Visit: null, "Alone, a lock outlasts its work.", lateRelease);
 
-        foreach (var visit in choose([.. alone.PossibleVisits.Distinct().Where(visit => CanMeet(scenario, visit))]))
+        foreach (var visit in choose([.. alone.PossibleVisits.Distinct().Where(visit => CanVisit(scenario, visit))]))
         {
             var visited = await runner.RunAsync(scenario, hasFencing: true, visit);
-            if (await FindBrokenRuleAsync(scenario, visited, plain) is var (rule, evidence))
+            var brokenRule = await FindBrokenRuleAsync(scenario, visited, plain);
+            if (brokenRule is var (rule, evidence))
                 return new Violation(scenario, visit.Kind, rule, $"{visited.Visitor!.Moment}\n{evidence}");
         }
 
@@ -90,21 +92,26 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
 
     private async Task<(string Rule, string Evidence)?> FindBrokenRuleAsync(Scenario scenario, ScenarioRun visited, ScenarioRun plain)
     {
-        var (visitor, kind) = (visited.Visitor!, visited.Visitor!.Visit.Kind);
+        var visitor = visited.Visitor!;
+        var kind = visitor.Visit.Kind;
         if (visitor.Failure is not null || (kind == VisitKind.Waiter && !visitor.HasRun))
             return ("The other request has failed.", Outcome.Describe(visitor.Failure));
         if (visited.LeftHeld.Count > 0)
             return ("It leaves a lock held.", string.Join(", ", visited.LeftHeld));
 
-        Waiters += kind == VisitKind.Waiter ? 1 : 0;
-        StoppedHolders += kind == VisitKind.EarlierHolder && !visitor.HasRun ? 1 : 0;
+        if (kind == VisitKind.Waiter)
+            Waiters++;
+        if (kind == VisitKind.EarlierHolder && !visitor.HasRun)
+            StoppedHolders++;
         if (visited.Compare(plain) is { } difference && !IsRejectedForMissedCommit(visited, plain))
         {
             if (visited.FirstDifference(plain)?.Actual is not { } first || !ReportsLoss(first.Failure))
                 return ("It differs from plain EF Core without a LockLostException.", difference);
-            if (kind is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss && visitor.HasRun)
+            var hasLaterHolderRun = (kind is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss) && visitor.HasRun;
+            var isLeaseLost = kind is VisitKind.LossWithoutOtherHolder or VisitKind.LaterHolderAfterLoss;
+            if (hasLaterHolderRun)
                 Rejections++;
-            else if (kind is not (VisitKind.LossWithoutOtherHolder or VisitKind.LaterHolderAfterLoss) || !Allowances.MayRejectLostLease(scenario, first))
+            else if (!isLeaseLost || !Allowances.MayRejectLostLease(scenario, first))
                 return (kind == VisitKind.Waiter ? "It is rejected while a waiter runs." : "It is rejected although no newer token is recorded.", difference);
         }
 
@@ -114,10 +121,11 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     private async Task<(string Rule, string Evidence)?> FindSilentGapAsync(Scenario scenario, ScenarioRun visited)
     {
         var visit = visited.Visitor!.Visit;
-        foreach (var (hold, evidence) in visited.Visitor.Interleaved(visited).Where(gap => !Allowances.NeedsNoWarning(gap.Hold, visited, scenario)))
+        var gaps = visited.Visitor.Interleaved(visited).Where(gap => !Allowances.NeedsNoWarning(gap.Acquisition, visited, scenario));
+        foreach (var (acquisition, evidence) in gaps)
         {
             var warnings = await runner.WarningsAsync(scenario, visit);
-            if (warnings.Any(warning => Allowances.ExplainsGap(warning, visit.Kind, hold, scenario)))
+            if (warnings.Any(warning => Allowances.ExplainsGap(warning, visit.Kind, acquisition, scenario)))
             {
                 ExplainedGaps++;
                 continue;

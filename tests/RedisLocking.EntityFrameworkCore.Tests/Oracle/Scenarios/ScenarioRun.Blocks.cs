@@ -6,7 +6,8 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
 internal sealed partial class ScenarioRun
 {
-    private static readonly Node Save = new(Act.SaveChanges, IsAsync: true, []), Change = new(Act.LoadAndChange, IsAsync: true, []);
+    private static readonly Node Save = new(Act.SaveChanges, IsAsync: true, []);
+    private static readonly Node Change = new(Act.LoadAndChange, IsAsync: true, []);
 
     // HandlerGenerator covers the stricter isolation levels, at which a transaction from before the lock can fail.
     private IsolationLevel Level => main.IsSqlite ? IsolationLevel.Unspecified : IsolationLevel.ReadCommitted;
@@ -35,25 +36,27 @@ internal sealed partial class ScenarioRun
         var isFenced = step.Act == Act.SendFenced;
         var wasInTransaction = session.IsInTransaction;
         var wasHeld = server.Holds(request.Name);
-        LockAcquisition? hold = null;
+        LockAcquisition? acquisition = null;
         try
         {
             var message = isFenced && !server.HasFencing ? LockedRequest.Excluding(request.Name) : request.Message;
             await _scope.GetRequiredService<IMessageLocks>().RunAsync(message, _scope, async _ =>
             {
-                Holds.Add(hold = new LockAcquisition(request, _scope.GetRequiredService<ILockLeaseAccessor>().Lease!, session.HoldsConnection ? session.Db : null));
+                var lease = _scope.GetRequiredService<ILockLeaseAccessor>().Lease!;
+                acquisition = new LockAcquisition(request, lease, openBefore: session.HoldsConnection ? session.Db : null);
+                Holds.Add(acquisition);
                 session.IsInTransaction |= isFenced;
-                var inside = WithNewRow(frame with { Holds = [.. frame.Holds, hold] });
+                var inside = WithNewRow(frame with { Holds = [.. frame.Holds, acquisition] });
                 Reach($"when the lock '{request.Name}' is granted");
                 await RunAsync(isFenced ? [.. step.Body, Save] : step.Body, inside);
 
                 // A read lock or a permit is released with its handler, so a later save doesn't run under it.
                 if (!request.IsExclusive && session.HasChanges)
-                    hold.Rows.Clear();
+                    acquisition.Rows.Clear();
             });
             return null;
         }
-        catch (LockConflictException) when (hold is null)
+        catch (LockConflictException) when (acquisition is null)
         {
             return "a conflict";
         }
@@ -139,9 +142,9 @@ internal sealed partial class ScenarioRun
         await using var transaction = await connection.BeginTransactionAsync(Level);
 
         // Only the innermost lease is guarded, so no other lock protects this row.
-        var hold = frame.Holds[^1];
-        await fence.GuardAsync(transaction, hold.Lease);
-        await ScalarAsync(step, connection, transaction, UpdateSql(WithNewRow(frame with { Holds = [hold] }).Row));
+        var acquisition = frame.Holds[^1];
+        await fence.GuardAsync(transaction, acquisition.Lease);
+        await ScalarAsync(step, connection, transaction, UpdateSql(WithNewRow(frame with { Holds = [acquisition] }).Row));
         _isInSqlFence = true;
         try
         {
@@ -157,7 +160,8 @@ internal sealed partial class ScenarioRun
     // The task runs its body immediately, and saves after the request's scope is disposed. No lock protects its row.
     private async Task StartInBackgroundAsync(Node step, Frame frame)
     {
-        TaskCompletionSource waits = new(TaskCreationOptions.RunContinuationsAsynchronously), resume = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var paused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var resume = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var task = Task.Run(async () =>
         {
             await using var scope = server.Services.CreateAsyncScope();
@@ -166,21 +170,23 @@ internal sealed partial class ScenarioRun
             var failure = await Record.ExceptionAsync(() => RunAsync(step.Body, inside));
 
             // A context isn't thread-safe, so the request must not access this one.
-            var touches = 0;
-            session.Db.ChangeTracker.DetectingAllChanges += (_, _) => touches++;
-            waits.SetResult();
+            var detections = 0;
+            session.Db.ChangeTracker.DetectingAllChanges += (_, _) => detections++;
+            paused.SetResult();
             await resume.Task;
-            Results.Add(new Result(step, $"{touches} calls of DetectChanges from another thread", null));
+            Results.Add(new Result(step, $"{detections} calls of DetectChanges from another thread", Failure: null));
             if (failure is null)
                 _ = await Record.ExceptionAsync(() => RunAsync([Save, Change, Save], inside));
         });
         _background.Add((resume, task));
-        await await Task.WhenAny(waits.Task, task);
+        var firstCompleted = await Task.WhenAny(paused.Task, task);
+        await firstCompleted;
     }
 
     private async Task CatchAsync(Node step, Frame frame)
     {
-        if (await Record.ExceptionAsync(() => RunAsync(step.Body, frame)) is null)
+        var failure = await Record.ExceptionAsync(() => RunAsync(step.Body, frame));
+        if (failure is null)
             return;
 
         _hasDroppedChanges |= frame.Session.HasChanges;

@@ -7,14 +7,14 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
 internal sealed partial class ScenarioRun
 {
-    private string MoveSql => main.Database.Provider == Provider.PostgreSql ? $"SET search_path TO {tenant.Name}" : $"USE {tenant.Name}";
+    private string SwitchTenantSql => main.Database.Provider == Provider.PostgreSql ? $"SET search_path TO {tenant.Name}" : $"USE {tenant.Name}";
 
     private static string UpdateSql(int row) => $"UPDATE articles SET stock = stock - 10 WHERE id = {row}";
 
     // GO in the SQL Server script is a command for its client tools, and isn't valid T-SQL.
     private static string CreateScript(StoreDb db) => string.Join('\n', db.Database.GenerateCreateScript().Split('\n').Where(line => line.Trim() != "GO"));
 
-    private static async Task<object?> EitherAsync<T>(Node step, Func<T> run, Func<Task<T>> runAsync) => step.IsAsync ? await runAsync() : run();
+    private static async Task<object?> EvaluateAsync<T>(Node step, Func<T> run, Func<Task<T>> runAsync) => step.IsAsync ? await runAsync() : run();
 
     private static async Task<object?> DoAsync(Node step, Action run, Func<CancellationToken, Task> runAsync)
     {
@@ -26,7 +26,7 @@ internal sealed partial class ScenarioRun
     }
 
     private static Task<object?> ExecuteAsync(Node step, StoreDb db, string sql) =>
-        EitherAsync(step, () => db.Database.ExecuteSqlRaw(sql), () => db.Database.ExecuteSqlRawAsync(sql));
+        EvaluateAsync(step, () => db.Database.ExecuteSqlRaw(sql), () => db.Database.ExecuteSqlRawAsync(sql));
 
     // The row count is ignored, because for each statement without one, the SQLite driver adds the count of the connection's last write.
     private static Task<object?> RunScriptAsync(Node step, StoreDb db, string sql) =>
@@ -43,17 +43,21 @@ internal sealed partial class ScenarioRun
 
     private static void RecordRead(Frame frame, int place)
     {
-        foreach (var hold in frame.Holds)
-            hold.PlacesRead.Add(place);
+        foreach (var acquisition in frame.Holds)
+            acquisition.PlacesRead.Add(place);
     }
 
     // Dapper opens a closed connection for one command, and closes it again.
-    private static async Task<object?> AsDapperAsync(Node step, Frame frame, string sql)
+    private static async Task<object?> ExecuteLikeDapperAsync(Node step, Frame frame, string sql)
     {
         var db = frame.Session.Db;
-        var (connection, transaction) = (db.Database.GetDbConnection(), db.Database.CurrentTransaction?.GetDbTransaction());
-        foreach (var hold in frame.Holds.Where(_ => transaction is null))
-            hold.OnDirectCommand(db, isWrite: step.Act == Act.DapperExecute);
+        var connection = db.Database.GetDbConnection();
+        var transaction = db.Database.CurrentTransaction?.GetDbTransaction();
+        if (transaction is null)
+        {
+            foreach (var acquisition in frame.Holds)
+                acquisition.OnDirectCommand(db, isWrite: step.Act == Act.DapperExecute);
+        }
 
         var wasClosed = connection.State == ConnectionState.Closed;
         try
@@ -72,13 +76,16 @@ internal sealed partial class ScenarioRun
     private static async Task<object?> ScalarAsync(Node step, DbConnection connection, DbTransaction? transaction, string sql)
     {
         await using var command = connection.CreateCommand();
-        (command.Transaction, command.CommandText) = (transaction, sql);
-        return await EitherAsync(step, command.ExecuteScalar, command.ExecuteScalarAsync);
+        command.Transaction = transaction;
+        command.CommandText = sql;
+        return await EvaluateAsync(step, command.ExecuteScalar, command.ExecuteScalarAsync);
     }
 
     private async Task<object?> RunStatementAsync(Node step, Frame frame)
     {
-        var (session, db, row) = (frame.Session, frame.Session.Db, frame.Row);
+        var session = frame.Session;
+        var db = session.Db;
+        var row = frame.Row;
         switch (step.Act)
         {
             case Act.Query:
@@ -95,17 +102,19 @@ internal sealed partial class ScenarioRun
             case Act.LoadAndChange:
                 var loaded = await ReadAsync(step, frame, db.Articles);
                 session.HasChanges = true;
-                return --loaded.Stock;
+                loaded.Stock--;
+                return loaded.Stock;
             case Act.Add:
                 session.HasChanges = true;
-                return db.Add(new Article { Id = StoreDb.Rows + ++_added }).State;
+                _added++;
+                return db.Add(new Article { Id = StoreDb.Rows + _added }).State;
             case Act.SaveChanges:
-                var saved = await EitherAsync(step, db.SaveChanges, () => db.SaveChangesAsync());
+                var saved = await EvaluateAsync(step, db.SaveChanges, () => db.SaveChangesAsync());
                 session.HasChanges = false;
                 return saved;
             case Act.ExecuteUpdate:
                 var matching = db.Articles.Where(article => article.Id == row);
-                return await EitherAsync(
+                return await EvaluateAsync(
                     step,
                     () => matching.ExecuteUpdate(set => set.SetProperty(article => article.Stock, article => article.Stock - 10)),
                     () => matching.ExecuteUpdateAsync(set => set.SetProperty(article => article.Stock, article => article.Stock - 10)));
@@ -114,33 +123,37 @@ internal sealed partial class ScenarioRun
             case Act.ExecuteSqlWithOwnCommit:
                 return await RunScriptAsync(step, db, $"{main.Database.Begin}; {UpdateSql(row)}; COMMIT");
             case Act.DapperQuery:
-                var both = Convert.ToInt32(await AsDapperAsync(step, frame, $"SELECT stock * 10 + place FROM articles WHERE id = {row}"));
-                RecordRead(frame, both % 10);
-                return both / 10;
+                // One scalar contains both values: its last digit is the number of the database.
+                var scalar = await ExecuteLikeDapperAsync(step, frame, $"SELECT stock * 10 + place FROM articles WHERE id = {row}");
+                var stockAndDatabase = Convert.ToInt32(scalar);
+                RecordRead(frame, stockAndDatabase % 10);
+                return stockAndDatabase / 10;
             case Act.DapperExecute:
-                return await AsDapperAsync(step, frame, UpdateSql(row));
+                return await ExecuteLikeDapperAsync(step, frame, UpdateSql(row));
             case Act.Throw:
                 throw new HandlerException();
             default:
-                return await (step.IsMove ? MoveAsync(step, frame) : CreateAsync(step, db));
+                return await (step.IsMove ? SwitchTenantAsync(step, frame) : CreateAsync(step, db));
         }
     }
 
-    private async Task<object?> MoveAsync(Node step, Frame frame)
+    private async Task<object?> SwitchTenantAsync(Node step, Frame frame)
     {
         var db = frame.Session.Db;
         switch (step.Act)
         {
             case Act.SetConnectionString:
-                db.Database.SetConnectionString(ConnectionString(frame.Session.Place = tenant));
+                frame.Session.Place = tenant;
+                db.Database.SetConnectionString(ConnectionString(tenant));
                 return null;
             case Act.SetStringOfDbConnection:
-                db.Database.GetDbConnection().ConnectionString = ConnectionString(frame.Session.Place = tenant);
+                frame.Session.Place = tenant;
+                db.Database.GetDbConnection().ConnectionString = ConnectionString(tenant);
                 return null;
             case Act.SetSearchPathOrUse:
-                return await ExecuteAsync(step, db, MoveSql);
+                return await ExecuteAsync(step, db, SwitchTenantSql);
             case Act.SetSearchPathOrUseByDapper:
-                return await AsDapperAsync(step, frame, MoveSql);
+                return await ExecuteLikeDapperAsync(step, frame, SwitchTenantSql);
             case Act.SetLocalSearchPath:
                 return await ExecuteAsync(step, db, $"SET LOCAL search_path TO {tenant.Name}");
             default:
@@ -165,7 +178,7 @@ internal sealed partial class ScenarioRun
 
             // On Npgsql, EnsureCreated does nothing if any schema of the database has a table.
             case Act.EnsureCreated when main.Database.Provider != Provider.PostgreSql:
-                return await EitherAsync(step, db.Database.EnsureCreated, () => db.Database.EnsureCreatedAsync());
+                return await EvaluateAsync(step, db.Database.EnsureCreated, () => db.Database.EnsureCreatedAsync());
             default:
                 return await DoAsync(step, creator.CreateTables, creator.CreateTablesAsync);
         }

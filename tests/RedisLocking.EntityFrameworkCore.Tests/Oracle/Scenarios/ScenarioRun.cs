@@ -33,7 +33,7 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
     /// <summary>Gets the changed rows of each database after the run, by database number.</summary>
     public Dictionary<int, SortedDictionary<int, int>?> Changes { get; } = [];
 
-    /// <summary>The locks that were held after the run.</summary>
+    /// <summary>Gets the locks that were held after the run.</summary>
     public IReadOnlyList<LockName> LeftHeld { get; private set; } = [];
 
     public Visitor? Visitor => visitor;
@@ -58,7 +58,8 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
                 place.Reset(scenario.Has(Setup.FenceRowsExist));
         }
 
-        await (visitor?.StartAsync() ?? Task.CompletedTask);
+        if (visitor is not null)
+            await visitor.StartAsync();
         await using (var scope = server.Services.CreateAsyncScope())
         {
             _scope = scope.ServiceProvider;
@@ -76,7 +77,8 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
             await task;
         }
 
-        await (visitor?.EndAsync(this) ?? Task.CompletedTask);
+        if (visitor is not null)
+            await visitor.EndAsync(this);
         LeftHeld = server.Locks.Held;
         foreach (var place in Places)
             Changes[place.Number] = place.ReadChanges();
@@ -102,19 +104,21 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
         {
             try
             {
-                var value = !CanRun(step, frame) ? Skipped : await (step.IsBlock ? RunBlockAsync(step, frame) : RunStatementAsync(step, frame));
-                Results.Add(new Result(step, value?.ToString(), null));
+                object? value = Skipped;
+                if (CanRun(step, frame))
+                    value = await (step.IsBlock ? RunBlockAsync(step, frame) : RunStatementAsync(step, frame));
+                Results.Add(new Result(step, value?.ToString(), Failure: null));
             }
             catch (Exception failure)
             {
-                Results.Add(new Result(step, null, failure));
+                Results.Add(new Result(step, Value: null, failure));
                 throw;
             }
             finally
             {
                 _lastStep = $"step {Results.Count}, `{step}`";
                 if (frame.Holds.Length == 0 && !frame.IsInBackground)
-                    RecordLateRelease(server.Locks.Held.Where(name => !MayKeep(name)));
+                    RecordLateRelease(server.Locks.Held.Where(name => !MayRemainHeld(name)));
                 Reach("between two steps");
             }
         }
@@ -144,16 +148,19 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
             Act.SqlFenceOnOwnConnection => _lastRow < StoreDb.Rows && frame.Holds is [.., { Request.IsExclusive: true }]
                 && !_isInSqlFence && !IsInScope && !(main.IsSqlite && HasTransaction),
             _ => LockedRequest.Find(step.Act) is not { } request
-                || (_lastRow < StoreDb.Rows && session == _sessions[0] && !frame.Holds.Any(hold => hold.Request.Name == request.Name)),
+                || (_lastRow < StoreDb.Rows && session == _sessions[0] && !frame.Holds.Any(acquisition => acquisition.Request.Name == request.Name)),
         };
     }
 
-    // Changes that the caller has discarded can hold a lease until the scope is disposed.
-    private bool MayKeep(LockName name) => (HasTransaction || _sessions[0].HasChanges || _hasDroppedChanges)
-        && Holds.Exists(hold => hold.Request.IsExclusive && name == hold.Request.Name);
+    // Changes that the caller has discarded can defer the release of a lease until the scope is disposed.
+    private bool MayRemainHeld(LockName name) => (HasTransaction || _sessions[0].HasChanges || _hasDroppedChanges)
+        && Holds.Exists(acquisition => acquisition.Request.IsExclusive && name == acquisition.Request.Name);
 
-    private void RecordLateRelease(IEnumerable<LockName> held) =>
-        LateRelease ??= held.FirstOrDefault() is { } name ? $"The lock '{name}' is held after {_lastStep}." : null;
+    private void RecordLateRelease(IEnumerable<LockName> held)
+    {
+        if (LateRelease is null && held.FirstOrDefault() is { } name)
+            LateRelease = $"The lock '{name}' is held after {_lastStep}.";
+    }
 
     private void Reach(string moment)
     {
@@ -177,8 +184,8 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
     private Frame WithNewRow(Frame frame)
     {
         _lastRow++;
-        foreach (var hold in frame.Holds)
-            hold.Rows.Add(_lastRow);
+        foreach (var acquisition in frame.Holds)
+            acquisition.Rows.Add(_lastRow);
         return frame with { Row = _lastRow };
     }
 

@@ -9,19 +9,29 @@ internal sealed class ScenarioRunner : IAsyncDisposable
     // Clocks that start at the same time share their tokens, so no other test may use this start time.
     private static readonly DateTimeOffset Start = new(2032, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    private readonly ScenarioDatabase[] _places;
+    private readonly ScenarioDatabase[] _databases;
     private readonly ManualTime _time = new(Start);
-    private readonly TestLocks _locks, _earlierLocks, _laterLocks;
-    private readonly Dictionary<(TestLocks, bool HasFencing, bool IsPoolOfOne), Server> _servers = [];
+    private readonly TestLocks _locks;
 
     // The lock provider with the later time issues the higher tokens.
-    private ScenarioRunner(ScenarioDatabase[] places) => (_places, _locks, _earlierLocks, _laterLocks) =
-        (places, new(_time), new(new ManualTime(Start.AddYears(-1))), new(new ManualTime(Start.AddYears(20))));
+    private readonly TestLocks _earlierLocks = new(new ManualTime(Start.AddYears(-1)));
+    private readonly TestLocks _laterLocks = new(new ManualTime(Start.AddYears(20)));
+    private readonly Dictionary<(TestLocks, bool HasFencing, bool IsPoolOfOne), Server> _servers = [];
 
-    public static async Task<ScenarioRunner> StartAsync(Databases databases, Provider provider) => new(await ScenarioDatabase.CreateAsync(databases, provider));
+    private ScenarioRunner(ScenarioDatabase[] databases)
+    {
+        _databases = databases;
+        _locks = new TestLocks(_time);
+    }
+
+    public static async Task<ScenarioRunner> StartAsync(Databases databases, Provider provider)
+    {
+        var created = await ScenarioDatabase.CreateAsync(databases, provider);
+        return new ScenarioRunner(created);
+    }
 
     public Task<ScenarioRun> RunAsync(Scenario scenario, bool hasFencing, Visit? visit = null) =>
-        RunAsync(scenario, ServerOf(_locks, hasFencing, scenario.Has(Setup.PoolOfOne)), visit);
+        RunAsync(scenario, GetOrCreateServer(_locks, hasFencing, scenario.Has(Setup.PoolOfOne)), visit);
 
     /// <summary>Runs the scenario again in a new simulated process, which hasn't logged any warning yet, and returns the event IDs of its warnings.</summary>
     public async Task<int[]> WarningsAsync(Scenario scenario, Visit visit)
@@ -33,27 +43,41 @@ internal sealed class ScenarioRunner : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var owned in (IAsyncDisposable[])[.. _servers.Values, _locks, _earlierLocks, _laterLocks, .. _places])
+        foreach (var owned in (IAsyncDisposable[])[.. _servers.Values, _locks, _earlierLocks, _laterLocks, .. _databases])
             await owned.DisposeAsync();
     }
 
     private async Task<ScenarioRun> RunAsync(Scenario scenario, Server server, Visit? visit)
     {
-        var locksOfVisitor = visit?.Kind switch { VisitKind.Waiter => _locks, VisitKind.EarlierHolder => _earlierLocks, _ => _laterLocks };
-        var visitor = visit is null ? null : new Visitor(visit, ServerOf(locksOfVisitor, hasFencing: true, isPoolOfOne: false));
-        var play = new ScenarioRun(scenario, server, _places[0], _places[scenario.Has(Setup.TenantIsEmpty) ? 2 : 1], visitor);
-        await play.RunAsync();
+        var visitorLocks = visit?.Kind switch
+        {
+            VisitKind.Waiter => _locks,
+            VisitKind.EarlierHolder => _earlierLocks,
+            _ => _laterLocks,
+        };
+        var visitor = visit is null ? null : new Visitor(visit, GetOrCreateServer(visitorLocks, hasFencing: true, isPoolOfOne: false));
+        var tenant = scenario.Has(Setup.TenantIsEmpty) ? _databases[2] : _databases[1];
+        var run = new ScenarioRun(scenario, server, main: _databases[0], tenant, visitor);
+        await run.RunAsync();
 
         if (_locks.Held.Count > 0)
             _locks.Lose();
         _time.Advance(TimeSpan.FromMilliseconds(LockedRequest.MinHoldMilliseconds + 1));
-        return play;
+        return run;
     }
 
-    private Server ServerOf(TestLocks locks, bool hasFencing, bool isPoolOfOne) => _servers.TryGetValue((locks, hasFencing, isPoolOfOne), out var server)
-        ? server
-        : _servers[(locks, hasFencing, isPoolOfOne)] = NewServer(locks, hasFencing, isPoolOfOne);
+    private Server GetOrCreateServer(TestLocks locks, bool hasFencing, bool isPoolOfOne)
+    {
+        var key = (locks, hasFencing, isPoolOfOne);
+        if (!_servers.TryGetValue(key, out var server))
+        {
+            server = NewServer(locks, hasFencing, isPoolOfOne);
+            _servers[key] = server;
+        }
+
+        return server;
+    }
 
     private Server NewServer(TestLocks locks, bool hasFencing, bool isPoolOfOne) =>
-        new(locks, _places[0].Database with { ConnectionString = _places[0].ConnectionString(isPoolOfOne) }, hasFencing);
+        new(locks, _databases[0].Database with { ConnectionString = _databases[0].ConnectionString(isPoolOfOne) }, hasFencing);
 }

@@ -13,11 +13,15 @@ internal sealed class Server : IAsyncDisposable
     {
         Locks = locks;
         HasFencing = hasFencing;
-        var services = new ServiceCollection().AddSingleton<ILoggerFactory>(_log).AddLogging().AddTestLocking(locks).AddDbContextFactory<StoreDb>(options =>
-        {
-            database.Configure(options);
-            options.AddInterceptors(MomentWatcher.Instance).ConfigureWarnings(warnings => warnings.Ignore(RelationalEventId.PendingModelChangesWarning));
-        });
+        var services = new ServiceCollection()
+            .AddSingleton<ILoggerFactory>(_log)
+            .AddLogging()
+            .AddTestLocking(locks)
+            .AddDbContextFactory<StoreDb>(options =>
+            {
+                database.Configure(options);
+                options.AddInterceptors(MomentWatcher.Instance).ConfigureWarnings(warnings => warnings.Ignore(RelationalEventId.PendingModelChangesWarning));
+            });
         if (hasFencing)
             services.AddFencing<StoreDb>(options => options.GuardOwnTransactions = true);
         Services = services.BuildServiceProvider(validateScopes: true);

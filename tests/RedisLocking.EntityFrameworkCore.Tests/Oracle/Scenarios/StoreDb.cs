@@ -11,7 +11,9 @@ internal sealed class StoreDb(DbContextOptions<StoreDb> options) : DbContext(opt
     /// <summary>The initial number of rows. The first is used by visitors, and the second by the code outside of any request.</summary>
     public const int Rows = 16;
 
-    public const int RowOfVisitor = 1, RowOfCaller = 2, FullStock = 1_000;
+    public const int RowOfVisitor = 1;
+    public const int RowOfCaller = 2;
+    public const int FullStock = 1_000;
 
     public DbSet<Article> Articles => Set<Article>();
 
@@ -62,25 +64,25 @@ internal sealed class MomentWatcher : IDbCommandInterceptor, IDbTransactionInter
     }
 
     public InterceptionResult<DbDataReader> ReaderExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result) =>
-        Reach(eventData, "a command", result);
+        NotifyMoment(eventData, "a command", result);
 
     public ValueTask<InterceptionResult<DbDataReader>> ReaderExecutingAsync(
         DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result, CancellationToken cancellationToken = default) =>
-        new(Reach(eventData, "a command", result));
+        new(NotifyMoment(eventData, "a command", result));
 
     public InterceptionResult<int> NonQueryExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<int> result) =>
-        Reach(eventData, "a command", result);
+        NotifyMoment(eventData, "a command", result);
 
     public ValueTask<InterceptionResult<int>> NonQueryExecutingAsync(
         DbCommand command, CommandEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
-        new(Reach(eventData, "a command", result));
+        new(NotifyMoment(eventData, "a command", result));
 
     public InterceptionResult TransactionCommitting(DbTransaction transaction, TransactionEventData eventData, InterceptionResult result) =>
-        Reach(eventData, "a commit", result);
+        NotifyMoment(eventData, "a commit", result);
 
     public ValueTask<InterceptionResult> TransactionCommittingAsync(
         DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
-        new(Reach(eventData, "a commit", result));
+        new(NotifyMoment(eventData, "a commit", result));
 
     public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) => SkipDisk(connection);
 
@@ -90,9 +92,9 @@ internal sealed class MomentWatcher : IDbCommandInterceptor, IDbTransactionInter
         return Task.CompletedTask;
     }
 
-    private static T Reach<T>(DbContextEventData eventData, string what, T result)
+    private static T NotifyMoment<T>(DbContextEventData eventData, string action, T result)
     {
-        (eventData.Context as StoreDb)?.OnMoment?.Invoke($"before {what}");
+        (eventData.Context as StoreDb)?.OnMoment?.Invoke($"before {action}");
         return result;
     }
 }

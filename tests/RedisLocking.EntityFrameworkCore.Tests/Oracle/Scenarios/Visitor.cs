@@ -23,19 +23,19 @@ internal enum VisitKind
 /// <summary>Represents what happens to one of a scenario's locks at one moment.</summary>
 internal sealed record Visit(VisitKind Kind, int Moment, string Name, ScenarioDatabase Place)
 {
-    public static IEnumerable<Visit> Offered(int moment, List<LockAcquisition> holds, ScenarioDatabase[] places, Server server) =>
-        from hold in holds
-        from place in places
+    public static IEnumerable<Visit> Offered(int moment, List<LockAcquisition> acquisitions, ScenarioDatabase[] databases, Server server) =>
+        from acquisition in acquisitions
+        from database in databases
         from kind in Enum.GetValues<VisitKind>()
-        where IsOffered(kind, hold, place, server)
-        select new Visit(kind, moment, hold.Request.Name, place);
+        where IsOffered(kind, acquisition, database, server)
+        select new Visit(kind, moment, acquisition.Request.Name, database);
 
     // Losing a lease with a MinHold would make its lock available to the later requests of the scenario.
-    private static bool IsOffered(VisitKind kind, LockAcquisition hold, ScenarioDatabase place, Server server) => kind switch
+    private static bool IsOffered(VisitKind kind, LockAcquisition acquisition, ScenarioDatabase database, Server server) => kind switch
     {
-        VisitKind.Waiter => hold.Request is { IsExclusive: true, HasMinHold: false } && server.Holds(hold.Request.Name),
-        VisitKind.LossWithoutOtherHolder or VisitKind.LaterHolderAfterLoss => !hold.Request.HasMinHold && server.Holds(hold.Request.Name),
-        VisitKind.EarlierHolder => hold.Request.IsExclusive && hold.PlacesRead.Contains(place.Number),
+        VisitKind.Waiter => acquisition.Request is { IsExclusive: true, HasMinHold: false } && server.Holds(acquisition.Request.Name),
+        VisitKind.LossWithoutOtherHolder or VisitKind.LaterHolderAfterLoss => !acquisition.Request.HasMinHold && server.Holds(acquisition.Request.Name),
+        VisitKind.EarlierHolder => acquisition.Request.IsExclusive && acquisition.PlacesRead.Contains(database.Number),
         _ => true,
     };
 }
@@ -50,8 +50,8 @@ internal sealed class Visitor(Visit visit, Server server)
 {
     private readonly TaskCompletionSource _hasRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<bool> _mayWrite = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Task<bool> _earlier = Task.FromResult(false);
-    private SortedDictionary<int, int>? _seen;
+    private Task<bool> _earlierRequest = Task.FromResult(false);
+    private SortedDictionary<int, int>? _seenChanges;
     private LockAcquisition[] _overtaken = [];
 
     public Visit Visit => visit;
@@ -59,57 +59,62 @@ internal sealed class Visitor(Visit visit, Server server)
     /// <summary>Gets a description of the visit.</summary>
     public string? Moment { get; private set; }
 
-    /// <summary>Whether its request has been committed.</summary>
+    /// <summary>Gets a value indicating whether the visitor's request has been committed.</summary>
     public bool HasRun { get; private set; }
 
     public Exception? Failure { get; private set; }
 
     /// <summary>Returns the requests that this one has interleaved with, which are those whose rows have changed since the visit.</summary>
-    public IEnumerable<(LockAcquisition Hold, string Evidence)> Interleaved(ScenarioRun play) =>
-        from hold in _overtaken
-        let evidence = Run.CompareRows(hold.Describe(_seen), hold.Describe(play.Changes[visit.Place.Number]))
+    public IEnumerable<(LockAcquisition Acquisition, string Evidence)> Interleaved(ScenarioRun run) =>
+        from acquisition in _overtaken
+        let evidence = Run.CompareRows(acquisition.Describe(_seenChanges), acquisition.Describe(run.Changes[visit.Place.Number]))
         where evidence is not null
-        select (hold, evidence);
+        select (acquisition, evidence);
 
     public async Task StartAsync()
     {
         if (visit.Kind != VisitKind.EarlierHolder)
             return;
 
-        _earlier = SeparateAsyncFlow.RunAsync(RequestAsync);
-        await await Task.WhenAny(_hasRead.Task, _earlier);
+        _earlierRequest = SeparateAsyncFlow.RunAsync(SendRequestAsync);
+        var firstCompleted = await Task.WhenAny(_hasRead.Task, _earlierRequest);
+        await firstCompleted;
     }
 
-    public void Reach(ScenarioRun play, int moment, string description)
+    public void Reach(ScenarioRun run, int moment, string description)
     {
-        var isDue = visit.Kind == VisitKind.Waiter ? moment >= visit.Moment && !HasRun && !play.Server.Holds(visit.Name) : moment == visit.Moment;
+        var isDue = visit.Kind == VisitKind.Waiter
+            ? moment >= visit.Moment && !HasRun && !run.Server.Holds(visit.Name)
+            : moment == visit.Moment;
         if (!isDue || Failure is not null)
             return;
 
-        Moment = $"{visit.Kind} of '{visit.Name}' in place {visit.Place.Number}, {description}.";
+        Moment = $"{visit.Kind} of '{visit.Name}' in database {visit.Place.Number}, {description}.";
         if (visit.Kind is VisitKind.LossWithoutOtherHolder or VisitKind.LaterHolderAfterLoss)
-            play.Server.Locks.Lose(visit.Name);
+            run.Server.Locks.Lose(visit.Name);
         if (visit.Kind == VisitKind.LossWithoutOtherHolder || visit.Place.HasSqliteWriter)
             return;
 
         var isEarlier = visit.Kind == VisitKind.EarlierHolder;
         _mayWrite.TrySetResult(true);
-        HasRun = (isEarlier ? _earlier : SeparateAsyncFlow.RunAsync(RequestAsync)).GetAwaiter().GetResult();
+        var request = isEarlier ? _earlierRequest : SeparateAsyncFlow.RunAsync(SendRequestAsync);
+        HasRun = request.GetAwaiter().GetResult();
         if (!HasRun)
             return;
 
-        _seen = SeparateAsyncFlow.RunAsync(() => Task.FromResult(visit.Place.ReadChanges())).GetAwaiter().GetResult();
-        _overtaken = [.. play.Holds.Where(hold => hold.Request.Name == visit.Name && (!isEarlier || hold.PlacesRead.Contains(visit.Place.Number)))];
+        _seenChanges = SeparateAsyncFlow.RunAsync(() => Task.FromResult(visit.Place.ReadChanges())).GetAwaiter().GetResult();
+        var ofSameLock = run.Holds.Where(acquisition => acquisition.Request.Name == visit.Name);
+        _overtaken = [.. ofSameLock.Where(acquisition => !isEarlier || acquisition.PlacesRead.Contains(visit.Place.Number))];
     }
 
-    public async Task EndAsync(ScenarioRun play)
+    public async Task EndAsync(ScenarioRun run)
     {
-        Reach(play, int.MaxValue, "at the end");
+        Reach(run, int.MaxValue, "at the end");
         _mayWrite.TrySetResult(false);
-        await _earlier;
+        await _earlierRequest;
     }
 
-    private async Task<bool> RequestAsync()
+    private async Task<bool> SendRequestAsync()
     {
         await using var scope = server.Services.CreateAsyncScope();
         var db = scope.ServiceProvider.GetRequiredService<StoreDb>();
@@ -136,7 +141,8 @@ internal sealed class Visitor(Visit visit, Server server)
     {
         var article = await db.Articles.SingleAsync(article => article.Id == StoreDb.RowOfVisitor);
         _hasRead.TrySetResult();
-        if (!await _mayWrite.Task)
+        var mayWrite = await _mayWrite.Task;
+        if (!mayWrite)
             return false;
 
         if (visit.Kind is VisitKind.Waiter or VisitKind.EarlierHolder)

@@ -1,0 +1,24 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.Support;
+
+/// <summary>Defines the IDs of the log events that the tests check.</summary>
+internal static class LogEventIds
+{
+    public const int LoadedBeforeLock = 104;
+    public const int UnguardedSql = 105;
+    public const int ManyHolders = 106;
+    public const int SecondCommit = 109;
+    public const int ReadWithoutToken = 110;
+    public const int ConnectionOpened = 111;
+    public const int NoFenceTable = 112;
+    public const int SavedAfterRequest = 113;
+    public const int StatementFailed = 115;
+    public const int SecondRead = 116;
+    public const int WaitedWhileHoldingLock = 120;
+    public const int OtherConnections = 121;
+    public const int SnapshotBeforeLock = 122;
+    public const int UnfencedContext = 123;
+    public const int SeparateFenceTables = 124;
+    public const int ConstructorWithoutOptions = 125;
+    public const int TransientContext = 126;
+    public const int MissingFenceTable = 127;
+}
