@@ -19,7 +19,7 @@ public sealed class CleanupTests
         await using var database = await TestDatabase.CreateAsync(driver);
         await database.ExecuteAsync($"INSERT INTO lock_fence VALUES ('old', 1, 'x', {driver.DaysAgo(8)}), ('young', 1, 'x', {driver.DaysAgo(6)})");
         await database.ResponseStore.BeginAsync("ended", new(1), new byte[1], -TimeSpan.FromDays(1));
-        using var host = Build(services => services
+        using var host = BuildHost(services => services
             .AddSingleton(database.Source).AddSingleton(database.Fence).AddSingleton<IAnswerStore>(database.ResponseStore)
             .AddSqlCleanup(cleanup => cleanup.KeepFencesFor = TimeSpan.FromDays(7)));
 
@@ -35,16 +35,16 @@ public sealed class CleanupTests
     {
         var time = new ManualTime();
         using var log = new RecordedLog(LogLevel.Warning);
-        using var ran = new SemaphoreSlim(0);
-        using var host = Build(services => services
+        using var stepRuns = new SemaphoreSlim(0);
+        using var host = BuildHost(services => services
             .AddSingleton<TimeProvider>(time).AddSingleton<ILoggerFactory>(log)
             .AddFencingCleanup((_, _, _) => throw new TaskCanceledException("timed out"))
-            .AddFencingCleanup((_, _, _) => Task.FromResult<long>(ran.Release())));
+            .AddFencingCleanup((_, _, _) => Task.FromResult<long>(stepRuns.Release())));
 
         await host.StartAsync();
-        await ran.WaitAsync().WithTestTimeout();
+        await stepRuns.WaitAsync().WithTestTimeout();
         time.Advance(TimeSpan.FromHours(1));
-        await ran.WaitAsync().WithTestTimeout();
+        await stepRuns.WaitAsync().WithTestTimeout();
 
         await host.StopAsync();
         log.Count("timed out").ShouldBe(2);
@@ -54,7 +54,7 @@ public sealed class CleanupTests
     public async Task Cleanup_step_does_not_enlist_in_a_scope_in_which_the_host_was_started()
     {
         var isInScope = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var host = Build(services => services.AddFencingCleanup((_, _, _) =>
+        using var host = BuildHost(services => services.AddFencingCleanup((_, _, _) =>
         {
             isInScope.SetResult(Transaction.Current is not null);
             return Task.FromResult(0L);
@@ -72,7 +72,7 @@ public sealed class CleanupTests
     [InlineData(true)]
     public async Task Startup_fails_if_AddSqlCleanup_has_no_tables_or_no_data_source(bool hasFence)
     {
-        using var host = Build(services => (hasFence ? services.AddSingleton(new SqlFence()) : services).AddSqlCleanup());
+        using var host = BuildHost(services => (hasFence ? services.AddSingleton(new SqlFence()) : services).AddSqlCleanup());
 
         (await Should.ThrowAsync<OptionsValidationException>(() => host.StartAsync())).Message.ShouldContain("DbDataSource");
     }
@@ -80,11 +80,11 @@ public sealed class CleanupTests
     [Fact]
     public async Task Startup_fails_if_a_cleanup_option_is_out_of_range()
     {
-        using var host = Build(
+        using var host = BuildHost(
             services => services.AddFencingCleanup((_, _, _) => Task.FromResult(0L), cleanup => cleanup.KeepFencesFor = TimeSpan.FromHours(47)));
 
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => host.StartAsync())).ParamName.ShouldBe("KeepFencesFor");
     }
 
-    private static IHost Build(Action<IServiceCollection> register) => new HostBuilder().ConfigureServices(register).Build();
+    private static IHost BuildHost(Action<IServiceCollection> register) => new HostBuilder().ConfigureServices(register).Build();
 }

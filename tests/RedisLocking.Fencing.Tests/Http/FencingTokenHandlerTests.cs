@@ -15,28 +15,29 @@ public sealed class FencingTokenHandlerTests : IDisposable
     [Fact]
     public async Task HTTP_request_carries_the_fencing_token_of_the_current_lease()
     {
-        using var http = Client();
+        using var http = CreateClient();
         using (_leases.Enter(new TestLease("register:ann", 41)))
             await http.GetAsync("/");
 
-        _receiver.Header(FencingHeaders.Token).ShouldBe("41");
-        _receiver.Header(FencingHeaders.Resource).ShouldBe(Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes("register:ann"))).ToLowerInvariant());
+        _receiver.GetLastHeader(FencingHeaders.Token).ShouldBe("41");
+        var nameHash = SHA256.HashData(Encoding.UTF8.GetBytes("register:ann"));
+        _receiver.GetLastHeader(FencingHeaders.Resource).ShouldBe(Convert.ToHexString(nameHash).ToLowerInvariant());
     }
 
     [Fact]
     public void Synchronous_HTTP_request_carries_the_fencing_token()
     {
-        using var http = Client();
+        using var http = CreateClient();
         using (_leases.Enter(new TestLease("register:ann", 41)))
             http.Send(new HttpRequestMessage(HttpMethod.Get, "/"));
 
-        _receiver.Header(FencingHeaders.Token).ShouldBe("41");
+        _receiver.GetLastHeader(FencingHeaders.Token).ShouldBe("41");
     }
 
     [Fact]
     public async Task HTTP_request_without_a_lease_is_sent_unchanged()
     {
-        using var http = Client();
+        using var http = CreateClient();
         await http.GetAsync("/");
 
         _receiver.Requests.ShouldHaveSingleItem().Headers.ShouldBeEmpty();
@@ -47,29 +48,29 @@ public sealed class FencingTokenHandlerTests : IDisposable
     [InlineData(FencingResource.None, null)]
     public async Task FencingResource_option_sends_the_lock_name_encoded_or_omits_it(FencingResource resource, string? sent)
     {
-        using var http = Client(resource);
+        using var http = CreateClient(resource);
         using (_leases.Enter(new TestLease("register:änne\r\n", 41)))
             await http.GetAsync("/");
 
-        _receiver.Header(FencingHeaders.Token).ShouldBe("41");
-        _receiver.Header(FencingHeaders.Resource).ShouldBe(sent);
+        _receiver.GetLastHeader(FencingHeaders.Token).ShouldBe("41");
+        _receiver.GetLastHeader(FencingHeaders.Resource).ShouldBe(sent);
     }
 
     [Fact]
     public async Task SendUnder_lease_takes_precedence_over_the_current_lease()
     {
-        using var http = Client();
+        using var http = CreateClient();
         using var request = new HttpRequestMessage(HttpMethod.Get, "/").SendUnder(new TestLease("account:b", 7));
         using (_leases.Enter(new TestLease("account:a", 41)))
             await http.SendAsync(request);
 
-        _receiver.Header(FencingHeaders.Token).ShouldBe("7");
+        _receiver.GetLastHeader(FencingHeaders.Token).ShouldBe("7");
     }
 
     [Fact]
     public async Task HTTP_request_under_a_lost_lease_is_not_sent()
     {
-        using var http = Client();
+        using var http = CreateClient();
         using (_leases.Enter(new TestLease("register:ann", 41) { IsLost = true }))
             await http.GetAsync("/").ShouldThrowAsync<LockLostException>();
 
@@ -80,10 +81,10 @@ public sealed class FencingTokenHandlerTests : IDisposable
     public async Task Retried_HTTP_request_checks_the_lease_again()
     {
         var lease = new TestLease("register:ann", 41);
-        using var again = new HttpMessageInvoker(new SendTwiceHandler { InnerHandler = Handler(), BetweenTries = () => lease.IsLost = true });
+        using var invoker = new HttpMessageInvoker(new SendTwiceHandler { InnerHandler = CreateHandler(), BetweenTries = () => lease.IsLost = true });
         using var request = new HttpRequestMessage(HttpMethod.Get, "http://receiver/").SendUnder(lease);
 
-        await again.SendAsync(request, CancellationToken.None).ShouldThrowAsync<LockLostException>();
+        await invoker.SendAsync(request, CancellationToken.None).ShouldThrowAsync<LockLostException>();
 
         _receiver.Requests.ShouldHaveSingleItem();
     }
@@ -91,27 +92,28 @@ public sealed class FencingTokenHandlerTests : IDisposable
     [Fact]
     public async Task Retried_HTTP_request_has_a_single_token_header()
     {
-        using var again = new HttpMessageInvoker(new SendTwiceHandler { InnerHandler = Handler() });
+        using var invoker = new HttpMessageInvoker(new SendTwiceHandler { InnerHandler = CreateHandler() });
         using var request = new HttpRequestMessage(HttpMethod.Get, "http://receiver/").SendUnder(new TestLease("register:ann", 41));
 
-        await again.SendAsync(request, CancellationToken.None);
+        await invoker.SendAsync(request, CancellationToken.None);
 
-        _receiver.Header(FencingHeaders.Token).ShouldBe("41");
+        _receiver.GetLastHeader(FencingHeaders.Token).ShouldBe("41");
     }
 
     [Fact]
-    public void FencingTokenHandler_UndefinedResourceValue_Throws() =>
+    public void Handler_constructor_throws_for_an_undefined_FencingResource_value() =>
         Should.Throw<ArgumentOutOfRangeException>(() => new FencingTokenHandler((FencingResource)7));
 
-    private HttpClient Client(FencingResource resource = FencingResource.Hash) => new(Handler(resource)) { BaseAddress = new Uri("http://receiver") };
+    private HttpClient CreateClient(FencingResource resource = FencingResource.Hash) =>
+        new(CreateHandler(resource)) { BaseAddress = new Uri("http://receiver") };
 
-    private FencingTokenHandler Handler(FencingResource resource = FencingResource.Hash) => new(resource) { InnerHandler = _receiver };
+    private FencingTokenHandler CreateHandler(FencingResource resource = FencingResource.Hash) => new(resource) { InnerHandler = _receiver };
 
     private sealed class Receiver : HttpMessageHandler
     {
         public List<HttpRequestMessage> Requests { get; } = [];
 
-        public string? Header(string name) =>
+        public string? GetLastHeader(string name) =>
             Requests[^1].Headers.TryGetValues(name, out var values) ? values.ShouldHaveSingleItem() : null;
 
         protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken)

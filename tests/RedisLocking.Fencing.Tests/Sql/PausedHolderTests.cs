@@ -10,15 +10,12 @@ namespace RedisLocking.Fencing.Tests.Sql;
 [Tier.System]
 public sealed class PausedHolderTests(PostgresServerFixture postgres)
 {
-    /// <summary>The worker commands that acquire the lock or win the election.</summary>
-    private static readonly Func<int, string> Holds = ttl => $"acquire register:ann 60000 {ttl}", Leads = ttl => $"campaign register:ann {ttl} {ttl}";
-
     [Fact]
     public async Task Database_rejects_a_holder_that_was_paused_before_its_write()
     {
         await using var database = await CreateAsync();
 
-        (await StopBeforeTheWriteAsync(database, "fenced", Holds)).ShouldBe("stale");
+        (await PauseBeforeWriteAsync(database, "fenced", AcquireCommand)).ShouldBe("stale");
 
         (await database.CountAsync("users")).ShouldBe(1);
         (await database.CountAsync("points")).ShouldBe(1);
@@ -29,7 +26,7 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
     {
         await using var database = await CreateAsync();
 
-        (await StopBeforeTheWriteAsync(database, "fenced", Leads)).ShouldBe("stale");
+        (await PauseBeforeWriteAsync(database, "fenced", CampaignCommand)).ShouldBe("stale");
 
         (await database.CountAsync("users")).ShouldBe(1);
         (await database.CountAsync("points")).ShouldBe(1);
@@ -40,40 +37,46 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
     {
         await using var database = await CreateAsync();
 
-        (await StopBeforeTheWriteAsync(database, "unfenced", Holds)).ShouldBe("registered");
+        (await PauseBeforeWriteAsync(database, "unfenced", AcquireCommand)).ShouldBe("registered");
 
         (await database.CountAsync("users")).ShouldBe(2);
         (await database.CountAsync("points")).ShouldBe(2);
     }
 
-    private static async Task<string> StopBeforeTheWriteAsync(TestDatabase database, string how, Func<int, string> takes)
+    private static string AcquireCommand(int ttl) => $"acquire register:ann 60000 {ttl}";
+
+    private static string CampaignCommand(int ttl) => $"campaign register:ann {ttl} {ttl}";
+
+    private static async Task<string> PauseBeforeWriteAsync(TestDatabase database, string mode, Func<int, string> formatCommand)
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var stopped = await WorkerProcess.StartAsync(redis, database.ConnectionString);
+        await using var paused = await WorkerProcess.StartAsync(redis, database.ConnectionString);
         await using var other = await WorkerProcess.StartAsync(redis, database.ConnectionString);
-        await stopped.SendAsync(takes(3000));
-        var token = TokenIn(await stopped.NextLineAsync());
-        await stopped.SendAsync($"register ann {how}");
-        (await stopped.NextLineAsync()).ShouldBe("looked");
+        await paused.SendAsync(formatCommand(3000));
+        var token = ParseToken(await paused.NextLineAsync());
+        await paused.SendAsync($"register ann {mode}");
+        (await paused.NextLineAsync()).ShouldBe("looked");
 
-        stopped.Pause();
-        await other.SendAsync(takes(30_000));
-        TokenIn(await other.NextLineAsync()).ShouldBeGreaterThan(token);
-        await other.SendAsync($"register ann {how}");
+        paused.Pause();
+        await other.SendAsync(formatCommand(30_000));
+        ParseToken(await other.NextLineAsync()).ShouldBeGreaterThan(token);
+        await other.SendAsync($"register ann {mode}");
         (await other.NextLineAsync()).ShouldBe("looked");
         await other.SendAsync("go on");
         (await other.NextLineAsync()).ShouldBe("registered");
 
-        stopped.Resume();
-        await stopped.SendAsync("go on");
-        return await OutcomeAsync(stopped);
+        paused.Resume();
+        await paused.SendAsync("go on");
+        return await ReadOutcomeAsync(paused);
     }
 
     // The worker can also report the loss of its lease at about the same time, so that line is skipped.
-    private static async Task<string> OutcomeAsync(WorkerProcess worker)
+    private static async Task<string> ReadOutcomeAsync(WorkerProcess worker)
     {
         var line = await worker.NextLineAsync();
-        return line == "lost" ? await worker.NextLineAsync() : line;
+        if (line == "lost")
+            line = await worker.NextLineAsync();
+        return line;
     }
 
     private async Task<TestDatabase> CreateAsync()
@@ -83,9 +86,9 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
         return database;
     }
 
-    private static FencingToken TokenIn(string line)
+    private static FencingToken ParseToken(string line)
     {
         line.ShouldStartWith("granted ");
-        return FencingToken.Parse(line["granted ".Length..], null);
+        return FencingToken.Parse(line["granted ".Length..], provider: null);
     }
 }

@@ -9,7 +9,8 @@ namespace RedisLocking.Fencing.Tests.Sql;
 [Tier.System]
 public sealed class PostgreSqlTests(PostgresServerFixture postgres)
 {
-    private static readonly TestLease Older = new("order:42", 3), Newer = new("order:42", 4);
+    private static readonly TestLease Older = new("order:42", 3);
+    private static readonly TestLease Newer = new("order:42", 4);
 
     private readonly NpgsqlDriver _driver = new(postgres);
 
@@ -28,19 +29,19 @@ public sealed class PostgreSqlTests(PostgresServerFixture postgres)
         await database.UntilWaitingAsync();
         await older.WriteAsync(Older);
         await older.CommitAsync();
-        (await guarded.WithTestTimeout().ShouldThrowAsync<PostgresException>()).SqlState.ShouldBe("40001");
+        (await guarded.WithTestTimeout().ShouldThrowAsync<PostgresException>()).SqlState.ShouldBe(PostgresErrorCodes.SerializationFailure);
 
-        await using var again = await database.BeginAsync(isolation);
-        await database.Fence.GuardAsync(again.Transaction, Newer).WithTestTimeout();
-        (await again.CountAsync()).ShouldBe(1);
-        await again.CommitAsync();
+        await using var retry = await database.BeginAsync(isolation);
+        await database.Fence.GuardAsync(retry.Transaction, Newer).WithTestTimeout();
+        (await retry.CountAsync()).ShouldBe(1);
+        await retry.CommitAsync();
 
         await using var late = await database.BeginAsync(isolation);
         await database.Fence.GuardAsync(late.Transaction, Older).WithTestTimeout().ShouldThrowAsync<LockLostException>();
     }
 
     [Fact]
-    public async Task Connection_is_closed_if_the_transaction_cannot_be_doomed()
+    public async Task Connection_is_closed_if_the_rejected_transaction_cannot_be_aborted()
     {
         await using var database = await TestDatabase.CreateAsync(_driver);
         await using var writer = await database.BeginAsync();

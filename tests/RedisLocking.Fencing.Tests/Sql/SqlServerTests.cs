@@ -22,8 +22,10 @@ public sealed class SqlServerTests
         [
             Database.ReadScript(SqlFence.DefaultTable), Database.ReadScript(SqlAnswerStore.DefaultTable), Database.Guard, Database.TouchRow,
             Database.InTransaction(Database.Responses.Store),
-            Database.WithAutocommit(Database.Responses.Begin), Database.WithAutocommit(Database.Responses.Store), Database.WithAutocommit(Database.FindResponse), removal.First, removal.Next,
-            removal.Delete,
+            Database.WithAutocommit(Database.Responses.Begin),
+            Database.WithAutocommit(Database.Responses.Store),
+            Database.WithAutocommit(Database.FindResponse),
+            removal.First, removal.Next, removal.Delete,
         ];
 
         foreach (var statement in statements.Select(table.Fill))

@@ -8,7 +8,8 @@ namespace RedisLocking.Fencing.Tests.Sql;
 [Tier.Unit]
 public sealed class SqliteTests
 {
-    private static readonly TestLease Older = new("order:42", 1), Newer = new("order:42", 2);
+    private static readonly TestLease Older = new("order:42", 1);
+    private static readonly TestLease Newer = new("order:42", 2);
 
     [Theory]
     [InlineData(false)]

@@ -4,7 +4,7 @@ using NSubstitute;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>With an unknown driver, only the dialect's statement can abort a transaction.</summary>
+/// <summary>Tests an unknown driver, with which only the dialect's statement can abort a transaction.</summary>
 [Tier.Unit]
 public sealed class UnknownDriverTests
 {
@@ -14,7 +14,7 @@ public sealed class UnknownDriverTests
     [InlineData("FAIL", "FAIL", true, true)]
     [InlineData("FAIL", "", true, true)]
     public async Task Connection_is_closed_if_the_Doom_statement_does_not_abort_the_transaction(
-        string? doom, string failing, bool isRolledBack, bool isClosed)
+        string? doom, string failingStatements, bool isRolledBack, bool isClosed)
     {
         var connection = Substitute.For<DbConnection>();
         var transaction = Substitute.For<DbTransaction>();
@@ -24,7 +24,7 @@ public sealed class UnknownDriverTests
         transaction.Connection.Returns(connection);
         command.CreateParameter().Returns(Substitute.For<DbParameter>());
         command.ExecuteNonQueryAsync(Arg.Any<CancellationToken>())
-            .Returns(_ => failing.Split(", ").Contains(command.CommandText) ? throw new ServerError() : 0);
+            .Returns(_ => failingStatements.Split(", ").Contains(command.CommandText) ? throw new ServerError() : 0);
         var fence = new SqlFence(dialect: new SqlFenceDialect { Guard = "", CreateTable = "", Doom = doom });
 
         await fence.GuardAsync(transaction, new TestLease("order:42", 1) { IsLost = true }).ShouldThrowAsync<LockLostException>();

@@ -3,17 +3,19 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>Tests two concurrent transactions of one lock, where the second waits until the first has ended.</summary>
+/// <summary>Tests two concurrent transactions of one lock, where the second waits until the first commits or rolls back.</summary>
 public abstract class ConcurrencyContract(Driver driver)
 {
-    private static readonly TestLease Older = new("order:42", 3), Newer = new("order:42", 4);
-    private static readonly byte[] Request = [1], Response = [2];
+    private static readonly TestLease Older = new("order:42", 3);
+    private static readonly TestLease Newer = new("order:42", 4);
+    private static readonly byte[] Request = [1];
+    private static readonly byte[] Response = [2];
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
-    public static TheoryData<bool> HasARow => [true, false];
+    public static TheoryData<bool> HasRow => [true, false];
 
     [Theory]
-    [MemberData(nameof(HasARow))]
+    [MemberData(nameof(HasRow))]
     public async Task Newer_holder_waits_for_an_older_one_and_sees_its_writes(bool hasRow)
     {
         await using var database = await CreateAsync(hasRow);
@@ -34,7 +36,7 @@ public abstract class ConcurrencyContract(Driver driver)
     }
 
     [Theory]
-    [MemberData(nameof(HasARow))]
+    [MemberData(nameof(HasRow))]
     public async Task Older_holder_waits_for_a_newer_one_and_is_rejected(bool hasRow)
     {
         await using var database = await CreateAsync(hasRow);
@@ -52,7 +54,7 @@ public abstract class ConcurrencyContract(Driver driver)
     }
 
     [Theory]
-    [MemberData(nameof(HasARow))]
+    [MemberData(nameof(HasRow))]
     public async Task Older_holder_succeeds_if_the_newer_one_rolls_back(bool hasRow)
     {
         await using var database = await CreateAsync(hasRow);
@@ -120,7 +122,7 @@ public abstract class ConcurrencyContract(Driver driver)
     }
 
     [Fact]
-    public async Task Guard_that_is_canceled_while_waiting_dooms_its_transaction()
+    public async Task Guard_that_is_canceled_while_waiting_fails_its_transaction()
     {
         await using var database = await CreateAsync(hasRow: true);
         await using var older = await database.BeginAsync();
@@ -138,7 +140,7 @@ public abstract class ConcurrencyContract(Driver driver)
     }
 
     [Fact]
-    public async Task Guard_that_times_out_while_waiting_dooms_its_transaction()
+    public async Task Guard_that_times_out_while_waiting_fails_its_transaction()
     {
         await using var database = await CreateAsync(hasRow: true);
         await using var older = await database.BeginAsync();
@@ -153,7 +155,7 @@ public abstract class ConcurrencyContract(Driver driver)
     }
 
     [Theory]
-    [MemberData(nameof(HasARow))]
+    [MemberData(nameof(HasRow))]
     public async Task Duplicate_request_waits_for_a_pending_commit_and_finds_its_response(bool hasRow)
     {
         await using var database = await TestDatabase.CreateAsync(driver);
@@ -178,7 +180,7 @@ public abstract class ConcurrencyContract(Driver driver)
         await database.ResponseStore.KeepAsync(writer.Transaction, new AnswerToKeep("key", new(5), Request, Response, Day));
         var next = Task.WhenAll(
             database.ResponseStore.BeginAsync("key", new(6), Request, Day).AsTask(), database.ResponseStore.BeginAsync("key", new(7), Request, Day).AsTask());
-        await database.UntilWaitingAsync(2);
+        await database.UntilWaitingAsync(count: 2);
 
         await writer.RollbackAsync();
 

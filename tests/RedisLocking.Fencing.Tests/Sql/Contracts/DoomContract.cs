@@ -11,8 +11,8 @@ public abstract class DoomContract(Driver driver)
     [InlineData("stale")]
     [InlineData("known to be lost")]
     [InlineData("no table")]
-    [InlineData("refused twice")]
-    [InlineData("answer")]
+    [InlineData("rejected twice")]
+    [InlineData("response")]
     public async Task Rejected_transaction_commits_no_writes_even_after_a_rollback_to_a_savepoint(string reason)
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
@@ -27,11 +27,11 @@ public abstract class DoomContract(Driver driver)
             "known to be lost" =>
                 database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 9) { IsLost = true }).ShouldThrowAsync<LockLostException>(),
             "no table" => new SqlFence("absent", driver.Dialect).GuardAsync(writer.Transaction, Stale).ShouldThrowAsync<InvalidOperationException>(),
-            "answer" => database.ResponseStore.KeepAsync(writer.Transaction, new("key", new(1), new byte[1], new byte[1], TimeSpan.FromDays(1)))
+            "response" => database.ResponseStore.KeepAsync(writer.Transaction, new("key", new(1), new byte[1], new byte[1], TimeSpan.FromDays(1)))
                 .ShouldThrowAsync<LockLostException>(),
             _ => (Task)database.Fence.GuardAsync(writer.Transaction, Stale).ShouldThrowAsync<LockLostException>(),
         });
-        if (reason == "refused twice")
+        if (reason == "rejected twice")
             (await Record.ExceptionAsync(() => database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 9)))).ShouldNotBeNull();
 
         await writer.ContinueAfterFailureAsync(Stale, isSqlServer ? "ROLLBACK TRANSACTION early" : "ROLLBACK TO SAVEPOINT early");

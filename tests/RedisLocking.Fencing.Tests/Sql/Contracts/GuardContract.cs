@@ -94,9 +94,10 @@ public abstract class GuardContract(Driver driver)
         var stem = new string('x', LockName.MaxBytes - 1);
         string[] names =
         [
-            "nul\0byte", "nul\\0byte", "back\\slash", "back\\\\slash", "quote'; DROP TABLE writes --", "{table} @resource ? %25", "é", "e\u0301", "e", "E",
-            "e ", "e  ", "e \\", "e\0",
-            "ß", "ss", "😀", "😁", " ", "\t", "1", "01", stem + "a", stem + "b", stem + " ", stem, new('\\', LockName.MaxBytes), new('\0', LockName.MaxBytes),
+            "nul\0byte", "nul\\0byte", "back\\slash", "back\\\\slash", "quote'; DROP TABLE writes --", "{table} @resource ? %25",
+            "é", "e\u0301", "e", "E", "e ", "e  ", "e \\", "e\0",
+            "ß", "ss", "😀", "😁", " ", "\t", "1", "01",
+            stem + "a", stem + "b", stem + " ", stem, new('\\', LockName.MaxBytes), new('\0', LockName.MaxBytes),
         ];
         await using var database = await TestDatabase.CreateAsync(driver);
 
@@ -127,11 +128,11 @@ public abstract class GuardContract(Driver driver)
     [InlineData("committed")]
     [InlineData("rolled back")]
     [InlineData("closed")]
-    public async Task GuardAsync_TransactionHasEnded_Throws(string how)
+    public async Task GuardAsync_throws_for_a_transaction_that_is_no_longer_active(string transactionState)
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await using var writer = await database.BeginAsync();
-        await (how switch
+        await (transactionState switch
         {
             "committed" => writer.CommitAsync(),
             "rolled back" => writer.RollbackAsync(),

@@ -6,7 +6,11 @@ namespace RedisLocking.Fencing.Tests.Sql;
 /// <summary>Tests the overall guarantee: in commit order, fencing tokens never decrease.</summary>
 public abstract class HistoryContract(Driver driver)
 {
-    private const int Histories = 200, MaxConcurrency = 20, Resources = 4, Tokens = 60;
+    private const int TransactionCount = 200;
+    private const int MaxConcurrency = 20;
+    private const int ResourceCount = 4;
+    private const int Tokens = 60;
+    private const int MySqlDeadlockError = 1213;
 
     [Fact]
     public async Task Committed_tokens_never_decrease_with_concurrent_holders()
@@ -15,10 +19,10 @@ public abstract class HistoryContract(Driver driver)
         var seed = Environment.TickCount;
         output.WriteLine($"seed {seed}");
         await using var database = await TestDatabase.CreateAsync(driver);
-        var leases = Leases(new Random(seed));
+        var leases = GenerateLeases(new Random(seed));
         using var throttle = new SemaphoreSlim(MaxConcurrency);
 
-        var outcomes = await Task.WhenAll(Enumerable.Range(0, Histories).Select(async number =>
+        var outcomes = await Task.WhenAll(Enumerable.Range(0, TransactionCount).Select(async number =>
         {
             await throttle.WaitAsync();
             try
@@ -33,9 +37,9 @@ public abstract class HistoryContract(Driver driver)
 
         output.WriteLine(string.Join(", ", outcomes.CountBy(outcome => outcome)));
         outcomes.ShouldContain(Outcome.Committed);
-        for (var resource = 0; resource < Resources; resource++)
+        for (var resource = 0; resource < ResourceCount; resource++)
         {
-            var tokens = await database.TokensAsync(Name(resource));
+            var tokens = await database.TokensAsync(GetLockName(resource));
             tokens.ShouldBe(tokens.Order());
         }
     }
@@ -48,18 +52,24 @@ public abstract class HistoryContract(Driver driver)
         Deadlock,
     }
 
-    private static string Name(int resource) => $"order:{resource}";
+    private static string GetLockName(int resource) => $"order:{resource}";
 
     // Tokens mostly increase, but some arrive late, as they would from paused holders. Some leases write twice.
-    private static List<TestLease> Leases(Random random)
+    private static List<TestLease> GenerateLeases(Random random)
     {
         var leases = new List<TestLease>();
-        for (var number = 0; number < Histories; number++)
+        for (var number = 0; number < TransactionCount; number++)
         {
             if (number > 0 && random.Next(5) == 0)
+            {
                 leases.Add(leases[random.Next(number)]);
+            }
             else
-                leases.Add(new TestLease(Name(random.Next(Resources)), Math.Max(1, (number * Tokens / Histories) + random.Next(-20, 20))));
+            {
+                var name = GetLockName(random.Next(ResourceCount));
+                var token = (number * Tokens / TransactionCount) + random.Next(-20, 20);
+                leases.Add(new TestLease(name, Math.Max(1, token)));
+            }
         }
 
         return leases;
@@ -76,7 +86,7 @@ public abstract class HistoryContract(Driver driver)
         {
             return Outcome.Rejected;
         }
-        catch (DbException failure) when (failure.Data["Server Error Code"] is 1213)
+        catch (DbException failure) when (failure.Data["Server Error Code"] is MySqlDeadlockError)
         {
             // On MySQL, two transactions were waiting for the first row of a lock, whose insert was then rolled back.
             return Outcome.Deadlock;

@@ -7,8 +7,10 @@ namespace RedisLocking.Fencing.Tests.Sql;
 /// <summary>Verifies that the database terminates the transaction of an idle holder, and that the limit doesn't outlive its transaction.</summary>
 public abstract class IdleLimitContract(Driver driver)
 {
-    private static readonly TestLease Stale = new("order:42", 1), Paused = new("order:42", 3);
-    private static readonly TimeSpan Short = TimeSpan.FromSeconds(1), Long = TimeSpan.FromMinutes(5);
+    private static readonly TestLease Stale = new("order:42", 1);
+    private static readonly TestLease Paused = new("order:42", 3);
+    private static readonly TimeSpan ShortLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongLimit = TimeSpan.FromMinutes(5);
     private static readonly AnswerToKeep Response = new("key", new(3), new byte[1], new byte[1], TimeSpan.FromDays(1));
 
     [Fact]
@@ -18,7 +20,7 @@ public abstract class IdleLimitContract(Driver driver)
         var paused = await database.BeginAsync();
         await using var connection = paused.Connection;
         await paused.WriteAsync(Paused);
-        await using var limit = await database.Fence.GuardAsync(paused.Transaction, Paused, Short);
+        await using var limit = await database.Fence.GuardAsync(paused.Transaction, Paused, ShortLimit);
 
         await database.WriteAsync(new TestLease("order:42", 4));
 
@@ -32,7 +34,7 @@ public abstract class IdleLimitContract(Driver driver)
         await using var database = await TestDatabase.CreateAsync(driver);
         var paused = await database.BeginAsync();
         await using var connection = paused.Connection;
-        await using var limit = await database.ResponseStore.KeepAsync(paused.Transaction, Response, Short);
+        await using var limit = await database.ResponseStore.KeepAsync(paused.Transaction, Response, ShortLimit);
 
         var record = await database.ResponseStore.BeginAsync("key", new(4), Response.Request, Response.KeepFor).WithTestTimeout();
 
@@ -43,16 +45,16 @@ public abstract class IdleLimitContract(Driver driver)
     [Theory]
     [InlineData("committed")]
     [InlineData("open")]
-    [InlineData("refused")]
-    public async Task Original_idle_setting_is_restored_on_the_connection(string how)
+    [InlineData("rejected")]
+    public async Task Original_idle_setting_is_restored_on_the_connection(string outcome)
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var writer = await database.BeginAsync();
-        var before = await ReadAsync(writer);
+        var before = await ReadIdleLimitAsync(writer);
 
-        if (how == "refused")
+        if (outcome == "rejected")
         {
-            await database.Fence.GuardAsync(writer.Transaction, Stale, Long).ShouldThrowAsync<LockLostException>();
+            await database.Fence.GuardAsync(writer.Transaction, Stale, LongLimit).ShouldThrowAsync<LockLostException>();
         }
         else
         {
@@ -65,10 +67,10 @@ public abstract class IdleLimitContract(Driver driver)
 
         async Task<IAsyncDisposable> GuardAndKeepAsync()
         {
-            await using var first = await database.Fence.GuardAsync(writer.Transaction, Paused, 2 * Long);
-            var second = await database.ResponseStore.KeepAsync(writer.Transaction, Response, Long);
-            (await ReadAsync(writer)).ShouldBeOneOf("5min", "300");
-            if (how == "committed")
+            await using var first = await database.Fence.GuardAsync(writer.Transaction, Paused, 2 * LongLimit);
+            var second = await database.ResponseStore.KeepAsync(writer.Transaction, Response, LongLimit);
+            (await ReadIdleLimitAsync(writer)).ShouldBeOneOf("5min", "300");
+            if (outcome == "committed")
                 await writer.CommitAsync();
             return second;
         }
@@ -87,7 +89,7 @@ public abstract class IdleLimitContract(Driver driver)
             before = await connection.ExecuteScalarAsync<string>(driver.ReadIdleLimit);
             var failure = await Record.ExceptionAsync(async () =>
             {
-                await using var limit = await database.Fence.GuardAsync(connection, new TestLease("order:42", token), Long);
+                await using var limit = await database.Fence.GuardAsync(connection, new TestLease("order:42", token), LongLimit);
                 (await connection.ExecuteScalarAsync<string>(driver.ReadIdleLimit)).ShouldBeOneOf("5min", "300");
                 scope.Complete();
             });
@@ -103,17 +105,18 @@ public abstract class IdleLimitContract(Driver driver)
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await using var writer = await database.BeginAsync();
-        var before = await ReadAsync(writer);
+        var before = await ReadIdleLimitAsync(writer);
         await database.Fence.GuardAsync(writer.Transaction, Paused);
-        (await ReadAsync(writer)).ShouldBe(before);
+        (await ReadIdleLimitAsync(writer)).ShouldBe(before);
 
         await writer.Connection.ExecuteAsync(driver.SetIdleLimit, transaction: writer.Transaction);
         await using var limit = await database.Fence.GuardAsync(writer.Transaction, Paused, TimeSpan.FromHours(24));
 
-        (await ReadAsync(writer)).ShouldBeOneOf("1min", "60");
+        (await ReadIdleLimitAsync(writer)).ShouldBeOneOf("1min", "60");
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => database.Fence.GuardAsync(writer.Transaction, Paused, TimeSpan.Zero)))
             .Message.ShouldContain("100 ms to 24 h");
     }
 
-    private Task<string?> ReadAsync(Writer writer) => writer.Connection.ExecuteScalarAsync<string>(driver.ReadIdleLimit, transaction: writer.Transaction);
+    private Task<string?> ReadIdleLimitAsync(Writer writer) =>
+        writer.Connection.ExecuteScalarAsync<string>(driver.ReadIdleLimit, transaction: writer.Transaction);
 }

@@ -19,18 +19,20 @@ public abstract class MySqlContract(Driver driver)
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await database.ExecuteAsync($"ALTER TABLE lock_fence MODIFY lease_id varbinary(100), {change.Replace("{0}", "resource", StringComparison.Ordinal)}");
-        await database.ExecuteAsync($"ALTER TABLE idempotent_answers MODIFY request varbinary(9), MODIFY answer varbinary(9), {change.Replace("{0}", "name", StringComparison.Ordinal)}");
+        await database.ExecuteAsync(
+            "ALTER TABLE idempotent_answers MODIFY request varbinary(9), MODIFY answer varbinary(9), "
+            + change.Replace("{0}", "name", StringComparison.Ordinal));
 
         (await database.WriteAsync(Lease).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("InnoDB");
         (await database.ResponseStore.FindAsync("key").AsTask().ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("InnoDB");
     }
 
     [Fact]
-    public async Task Guard_throws_in_a_transaction_that_the_database_has_ended()
+    public async Task Guard_throws_in_a_transaction_that_the_database_has_committed_implicitly()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await using var writer = await database.BeginAsync();
-        await writer.Connection.ExecuteAsync("CREATE TABLE commits_by_itself (id int)", transaction: writer.Transaction);
+        await writer.Connection.ExecuteAsync("CREATE TABLE commits_implicitly (id int)", transaction: writer.Transaction);
 
         (await database.Fence.GuardAsync(writer.Transaction, Lease).ShouldThrowAsync<ArgumentException>()).Message.ShouldContain("has ended");
 

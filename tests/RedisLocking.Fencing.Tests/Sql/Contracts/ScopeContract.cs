@@ -14,7 +14,7 @@ public abstract class ScopeContract(Driver driver)
     public async Task Writes_after_the_guard_are_committed_with_the_scope()
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
-        using (var scope = Begin())
+        using (var scope = BeginScope())
         {
             await using var connection = await database.OpenAsync();
             await database.Fence.GuardAsync(connection, Latest);
@@ -30,7 +30,7 @@ public abstract class ScopeContract(Driver driver)
     public async Task Scope_that_is_not_completed_leaves_the_fence_row_unchanged()
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
-        using (Begin())
+        using (BeginScope())
         {
             await using var connection = await database.OpenAsync();
             await database.Fence.GuardAsync(connection, Latest);
@@ -48,7 +48,7 @@ public abstract class ScopeContract(Driver driver)
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         var lease = new TestLease("order:42", 1) { IsLost = isKnownToBeLost };
-        var scope = Begin();
+        var scope = BeginScope();
         await using var connection = await database.OpenAsync();
         await Writer.WriteAsync(connection, lease);
 
@@ -68,7 +68,7 @@ public abstract class ScopeContract(Driver driver)
         await using var source = driver.Factory.CreateDataSource(
             $"{database.ConnectionString};{(driver.Dialect == SqlFenceDialect.MySql ? "AutoEnlist" : "Enlist")}=false");
         await using var connection = await source.OpenConnectionAsync();
-        using (Begin())
+        using (BeginScope())
         {
             await database.Fence.GuardAsync(connection, Stale).ShouldThrowAsync<LockLostException>();
 
@@ -85,7 +85,7 @@ public abstract class ScopeContract(Driver driver)
     {
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var connection = await database.OpenAsync();
-        using (Begin())
+        using (BeginScope())
         {
             await database.Fence.GuardAsync(connection, Latest);
             await Writer.WriteAsync(connection, Latest);
@@ -127,7 +127,7 @@ public abstract class ScopeContract(Driver driver)
         await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var writer = await database.BeginAsync();
         await using var closed = database.Source.CreateConnection();
-        using var scope = Begin();
+        using var scope = BeginScope();
 
         await Should.ThrowAsync<ArgumentException>(() => database.Fence.GuardAsync(closed, Latest));
         await Should.ThrowAsync<InvalidOperationException>(() => database.Fence.GuardAsync(writer.Connection, Stale));
@@ -143,7 +143,7 @@ public abstract class ScopeContract(Driver driver)
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         var store = database.ResponseStore;
-        using (Begin())
+        using (BeginScope())
         {
             await using (var connection = await database.OpenAsync())
                 await Writer.WriteAsync(connection, Latest);
@@ -167,19 +167,19 @@ public abstract class ScopeContract(Driver driver)
     public async Task Response_store_works_in_a_completed_scope()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
-        using var scope = Begin();
+        using var scope = BeginScope();
         scope.Complete();
 
         (await database.ResponseStore.FindAsync("key")).ShouldBeNull();
     }
 
-    private static TransactionScope Begin() =>
+    private static TransactionScope BeginScope() =>
         new(TransactionScopeOption.Required, new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted },
             TransactionScopeAsyncFlowOption.Enabled);
 
     private static async Task GuardInScopeAsync(TestDatabase database, TestLease lease)
     {
-        using var scope = Begin();
+        using var scope = BeginScope();
         await using var connection = await database.OpenAsync();
         await database.Fence.GuardAsync(connection, lease);
         scope.Complete();

@@ -3,7 +3,7 @@ using System.Data.Common;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>At REPEATABLE READ, a read before the guard creates the snapshot for all later reads.</summary>
+/// <summary>Tests the guard at REPEATABLE READ, where a read before the guard creates the snapshot for all later reads.</summary>
 public abstract class SnapshotContract(Driver driver)
 {
     [Theory]
@@ -13,7 +13,8 @@ public abstract class SnapshotContract(Driver driver)
     public async Task Snapshot_that_misses_a_commit_under_the_lock_causes_a_serialization_failure(string committed)
     {
         await using var database = await TestDatabase.CreateAsync(driver);
-        TestLease older = new("order:42", 3), newer = committed == "the same lease" ? older : new("order:42", 4);
+        var older = new TestLease("order:42", 3);
+        var newer = committed == "the same lease" ? older : new TestLease("order:42", 4);
         if (committed != "the first row")
             await database.GuardAsync(older);
         await using var writer = await database.BeginAsync(IsolationLevel.RepeatableRead);

@@ -9,7 +9,9 @@ public abstract class SqlResponseStoreContract(Driver driver)
 {
     private static readonly LockName Name = "idempotency:a";
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
-    private static readonly byte[] Request = [1, 0, 255], OtherRequest = [1, 0, 254], Response = [0, 128, 255];
+    private static readonly byte[] Request = [1, 0, 255];
+    private static readonly byte[] OtherRequest = [1, 0, 254];
+    private static readonly byte[] Response = [0, 128, 255];
 
     [Fact]
     public async Task Response_is_committed_together_with_its_data()
@@ -85,7 +87,8 @@ public abstract class SqlResponseStoreContract(Driver driver)
         (await database.ResponseStore.KeepAsync(response)).ShouldBeTrue();
         (await database.ResponseStore.KeepAsync(response)).ShouldBeTrue();
 
-        (await database.ResponseStore.FindAsync(response.Name)).ShouldNotBeNull().Answer.ShouldNotBeNull().Span.SequenceEqual(response.Answer.Span).ShouldBeTrue();
+        var record = await database.ResponseStore.FindAsync(response.Name);
+        record.ShouldNotBeNull().Answer.ShouldNotBeNull().Span.SequenceEqual(response.Answer.Span).ShouldBeTrue();
     }
 
     [Fact]

@@ -36,7 +36,8 @@ public abstract class TableContract(Driver driver)
     {
         await using var database = await TestDatabase.CreateAsync(driver, withTables: false);
         await using var connection = await database.OpenAsync();
-        var fence = new SqlFence($"{await driver.CreateSchemaAsync(connection, $"s{database.Name}")}.App_Fences", driver.Dialect);
+        var schema = await driver.CreateSchemaAsync(connection, $"s{database.Name}");
+        var fence = new SqlFence($"{schema}.App_Fences", driver.Dialect);
         await fence.EnsureTableAsync(connection);
 
         await database.GuardAsync(Lease, fence);
@@ -67,7 +68,8 @@ public abstract class TableContract(Driver driver)
     public async Task Wrong_dialect_is_reported_with_the_correct_one()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
-        var dialects = typeof(SqlFenceDialect).GetProperties().Where(property => property.GetMethod!.IsStatic)
+        var dialects = typeof(SqlFenceDialect).GetProperties()
+            .Where(property => property.GetMethod!.IsStatic)
             .ToDictionary(property => (SqlFenceDialect)property.GetValue(null)!, property => property.Name);
         var remedy = $"'dialect: SqlFenceDialect.{dialects[driver.Dialect]}'";
 
@@ -91,7 +93,8 @@ public abstract class TableContract(Driver driver)
         await using var database = await TestDatabase.CreateAsync(driver);
         await database.ExecuteAsync($"INSERT INTO writes (token) VALUES {string.Join(", ", Enumerable.Range(0, 50).Select(number => $"({number})"))}");
         await database.ExecuteAsync(
-            $"INSERT INTO lock_fence SELECT concat('lock:', n), 1, 'x', CASE WHEN n % 10 = 0 THEN {driver.DaysAgo(29)} ELSE {driver.DaysAgo(31)} END FROM {Numbers}");
+            "INSERT INTO lock_fence SELECT concat('lock:', n), 1, 'x', "
+            + $"CASE WHEN n % 10 = 0 THEN {driver.DaysAgo(29)} ELSE {driver.DaysAgo(31)} END FROM {Numbers}");
         await database.ResponseStore.BeginAsync("lasts", new(1), new byte[1], Day);
         await database.ResponseStore.BeginAsync("\t ended ", new(1), new byte[1], -Day);
         await using var connection = await database.OpenAsync();

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>MariaDB or MySQL, with either driver.</summary>
+/// <summary>Uses MariaDB or MySQL, with either MySqlConnector or MySql.Data.</summary>
 internal sealed class MySqlDriver(MySqlServerFixture mySql, DbProviderFactory factory, Func<DbConnection, Task> clearPool, string settings) : Driver
 {
     public override SqlFenceDialect Dialect => SqlFenceDialect.MySql;
@@ -19,11 +19,16 @@ internal sealed class MySqlDriver(MySqlServerFixture mySql, DbProviderFactory fa
 
     // The two drivers are configured to count affected rows differently, and neither resets a pooled connection.
     public static MySqlDriver Connector(MySqlServerFixture mySql) => new(
-        mySql, MySqlConnector.MySqlConnectorFactory.Instance, _ => Task.CompletedTask, "UseAffectedRows=true;ConnectionReset=false");
+        mySql,
+        MySqlConnector.MySqlConnectorFactory.Instance,
+        clearPool: _ => Task.CompletedTask,
+        settings: "UseAffectedRows=true;ConnectionReset=false");
 
     public static MySqlDriver Data(MySqlServerFixture mySql) => new(
-        mySql, MySql.Data.MySqlClient.MySqlClientFactory.Instance, closed =>
-            closed is MySql.Data.MySqlClient.MySqlConnection own ? own.ClearPoolAsync(own) : Task.CompletedTask, "UseAffectedRows=false");
+        mySql,
+        MySql.Data.MySqlClient.MySqlClientFactory.Instance,
+        clearPool: closed => closed is MySql.Data.MySqlClient.MySqlConnection connection ? connection.ClearPoolAsync(connection) : Task.CompletedTask,
+        settings: "UseAffectedRows=false");
 
     public override async Task<string> CreateAsync(string name)
     {

@@ -13,7 +13,7 @@ internal sealed class SqliteDriver : Driver
 
     public override async Task<string> CreateAsync(string name)
     {
-        var connectionString = $"Data Source={Directory.CreateDirectory(Folder(name)).FullName}/test.db";
+        var connectionString = $"Data Source={Directory.CreateDirectory(GetFolder(name)).FullName}/test.db";
         await ExecuteAsync(connectionString, "PRAGMA journal_mode = WAL");
         return connectionString;
     }
@@ -21,7 +21,7 @@ internal sealed class SqliteDriver : Driver
     public override Task RemoveAsync(DbConnection closed, string name)
     {
         SqliteConnection.ClearPool((SqliteConnection)closed);
-        Directory.Delete(Folder(name), recursive: true);
+        Directory.Delete(GetFolder(name), recursive: true);
         return Task.CompletedTask;
     }
 
@@ -31,5 +31,5 @@ internal sealed class SqliteDriver : Driver
 
     public override Task<int> CountWaitingAsync(DbConnection connection) => throw new NotSupportedException("SQLite has no queue of waiting statements.");
 
-    private static string Folder(string name) => Path.Combine(Path.GetTempPath(), $"redis-locking-{name}");
+    private static string GetFolder(string name) => Path.Combine(Path.GetTempPath(), $"redis-locking-{name}");
 }

@@ -34,7 +34,8 @@ internal sealed class TestDatabase : IAsyncDisposable
     public static async Task<TestDatabase> CreateAsync(Driver driver, bool withTables = true)
     {
         var name = $"t{Guid.NewGuid():N}";
-        var database = new TestDatabase(driver, name, await driver.CreateAsync(name));
+        var connectionString = await driver.CreateAsync(name);
+        var database = new TestDatabase(driver, name, connectionString);
         await using var connection = await database.OpenAsync();
         await connection.ExecuteAsync($"CREATE TABLE writes (seq {driver.Counter} PRIMARY KEY, resource varchar(100), token bigint)");
         if (withTables)
@@ -60,7 +61,8 @@ internal sealed class TestDatabase : IAsyncDisposable
     public async Task<Writer> BeginAsync(IsolationLevel isolation = IsolationLevel.Unspecified)
     {
         var connection = await OpenAsync();
-        return new Writer(connection, await connection.BeginTransactionAsync(isolation));
+        var transaction = await connection.BeginTransactionAsync(isolation);
+        return new Writer(connection, transaction);
     }
 
     /// <summary>Commits a transaction that contains only the guard.</summary>
@@ -92,14 +94,14 @@ internal sealed class TestDatabase : IAsyncDisposable
         return await connection.ExecuteScalarAsync<long>($"SELECT count(*) FROM {table}");
     }
 
-    /// <summary>The tokens that were committed, in the order in which they were written.</summary>
+    /// <summary>Returns the committed tokens in the order in which they were written.</summary>
     public async Task<IReadOnlyList<long>> TokensAsync(string resource = "order:42")
     {
         await using var connection = await OpenAsync();
         return [.. await connection.QueryAsync<long>("SELECT token FROM writes WHERE resource = @resource ORDER BY seq", new { resource })];
     }
 
-    /// <summary>The whole fence table as <c>resource token lease</c>.</summary>
+    /// <summary>Returns each row of the fence table in the format <c>resource token lease</c>.</summary>
     public async Task<IReadOnlyList<string>> FencesAsync()
     {
         await using var connection = await OpenAsync();

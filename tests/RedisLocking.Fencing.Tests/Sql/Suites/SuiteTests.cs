@@ -11,8 +11,9 @@ public sealed class SuiteTests
     [InlineData(typeof(OnSqlServer), typeof(MySqlContract), typeof(IdleLimitContract), typeof(SnapshotContract))]
     [InlineData(typeof(OnSqlite), typeof(MySqlContract), typeof(IdleLimitContract), typeof(SnapshotContract), typeof(ConcurrencyContract),
         typeof(HistoryContract), typeof(ScopeContract))]
-    public void Each_driver_suite_omits_only_the_contracts_that_do_not_apply(Type suite, params Type[] lacking) =>
-        suite.Assembly.GetTypes().Where(type => type.Name.EndsWith("Contract", StringComparison.Ordinal))
+    public void Each_driver_suite_omits_only_the_contracts_that_do_not_apply(Type suite, params Type[] omittedContracts) =>
+        suite.Assembly.GetTypes()
+            .Where(type => type.Name.EndsWith("Contract", StringComparison.Ordinal))
             .Except(suite.GetNestedTypes().Select(tests => tests.BaseType))
-            .ShouldBe(lacking, ignoreOrder: true);
+            .ShouldBe(omittedContracts, ignoreOrder: true);
 }
