@@ -36,7 +36,9 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
             isStoredByVictim.ShouldBe(Point == StopPoint.AfterCommit);
 
         var created = RegistrationResponse.Created(user);
-        (outcome.Retry, outcome.Competitor).ShouldBe(isStoredByVictim || Follower == Follower.Retry ? (created, RegistrationResponse.Taken) : (RegistrationResponse.Taken, created));
+        var hasFirstClientWon = isStoredByVictim || Follower == Follower.Retry;
+        outcome.Retry.ShouldBe(hasFirstClientWon ? created : RegistrationResponse.Taken);
+        outcome.Competitor.ShouldBe(hasFirstClientWon ? RegistrationResponse.Taken : created);
         outcome.Next.ShouldBe(Follower == Follower.Retry ? outcome.Retry : outcome.Competitor);
         if (outcome.Late is { IsRetryable: false } late)
             late.ShouldBe(outcome.Retry);
@@ -58,7 +60,10 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
         var next = survivor.RegisterAsync(Follower == Follower.Retry ? first : competitor);
         if (Fault == Fault.Stopped)
         {
-            await (site.IsBlockedByStop(Point) ? Eventually.BecomesTrueAsync(site.HasLocksAsync, "the next request has a lock") : next);
+            if (site.IsBlockedByStop(Point))
+                await Eventually.BecomesTrueAsync(site.HasLocksAsync, "the next request has a lock");
+            else
+                await next;
             victim.Process.Resume();
         }
 
@@ -66,8 +71,11 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
         var lateResponse = Fault == Fault.Stopped ? await late : null;
 
         // An instance that has resumed must work again, and must return the stored response.
-        var retryResponse = await (Fault == Fault.Stopped ? victim : survivor).RegisterAsync(first);
-        return new Outcome(nextResponse, lateResponse, retryResponse, await survivor.RegisterAsync(competitor), await survivor.FindUsersAsync(first));
+        var retryTarget = Fault == Fault.Stopped ? victim : survivor;
+        var retryResponse = await retryTarget.RegisterAsync(first);
+        var competitorResponse = await survivor.RegisterAsync(competitor);
+        var users = await survivor.FindUsersAsync(first);
+        return new Outcome(nextResponse, lateResponse, retryResponse, competitorResponse, users);
     }
 
     /// <summary>Represents the results of one case.</summary>
@@ -76,5 +84,6 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
     /// <param name="Retry">The response to a final retry.</param>
     /// <param name="Competitor">The response to the final competing request.</param>
     /// <param name="Users">The users with the email address.</param>
-    public sealed record Outcome(RegistrationResponse Next, RegistrationResponse? Late, RegistrationResponse Retry, RegistrationResponse Competitor, User[] Users);
+    public sealed record Outcome(
+        RegistrationResponse Next, RegistrationResponse? Late, RegistrationResponse Retry, RegistrationResponse Competitor, User[] Users);
 }

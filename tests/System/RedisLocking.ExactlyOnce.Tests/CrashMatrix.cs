@@ -14,7 +14,8 @@ public abstract class CrashMatrix<TSite>(TSite site, string route = "/users") : 
     [InlineData(StopPoint.AfterRead, Follower.Retry), InlineData(StopPoint.AfterRead, Follower.Competitor)]
     [InlineData(StopPoint.BeforeCommit, Follower.Retry), InlineData(StopPoint.BeforeCommit, Follower.Competitor)]
     [InlineData(StopPoint.AfterCommit, Follower.Retry), InlineData(StopPoint.AfterCommit, Follower.Competitor)]
-    public Task Registration_happens_exactly_once_if_an_instance_is_paused_beyond_the_TTL(StopPoint point, Follower follower) => new Crash(point, Fault.Stopped, follower).CheckAsync(site, route);
+    public Task Registration_happens_exactly_once_if_an_instance_is_paused_beyond_the_TTL(StopPoint point, Follower follower) =>
+        new Crash(point, Fault.Stopped, follower).CheckAsync(site, route);
 
     // Each case requires starting an instance, so the competing request comes first only at the point where the killed instance has written the most.
     [Theory]
@@ -22,7 +23,8 @@ public abstract class CrashMatrix<TSite>(TSite site, string route = "/users") : 
     [InlineData(StopPoint.AfterRead, Follower.Retry)]
     [InlineData(StopPoint.BeforeCommit, Follower.Retry), InlineData(StopPoint.BeforeCommit, Follower.Competitor)]
     [InlineData(StopPoint.AfterCommit, Follower.Retry)]
-    public Task Registration_happens_exactly_once_if_an_instance_is_killed(StopPoint point, Follower follower) => new Crash(point, Fault.Killed, follower).CheckAsync(site, route);
+    public Task Registration_happens_exactly_once_if_an_instance_is_killed(StopPoint point, Follower follower) =>
+        new Crash(point, Fault.Killed, follower).CheckAsync(site, route);
 }
 
 [Tier.Campaign]

@@ -18,22 +18,30 @@ internal static class MongoShop
 
     [Idempotent, Locked("register:{body:email}")]
     private static async Task<IResult> RegisterAsync(
-        NewUser user, ILockLease lease, HttpContext context, IMongoCollection<User> users, MongoFence fence, MongoAnswerStore answers, RequestStop stop)
+        NewUser user,
+        ILockLease lease,
+        HttpContext context,
+        IMongoCollection<User> users,
+        MongoFence fence,
+        MongoAnswerStore responseStore,
+        RequestStop stop)
     {
         await stop.AtAsync(StopPoint.AfterLock);
         using var session = await users.Database.Client.StartSessionAsync();
         var result = await session.WithTransactionAsync(async (_, ct) =>
         {
             await fence.GuardAsync(session, lease, ct);
-            if (await users.Find(session, other => other.Email == user.Email).AnyAsync(ct))
+            var isTaken = await users.Find(session, other => other.Email == user.Email).AnyAsync(ct);
+            if (isTaken)
                 return Results.BadRequest("taken");
 
             await stop.AtAsync(StopPoint.AfterRead);
             var created = User.Create(user.Email);
             await users.InsertOneAsync(session, created, cancellationToken: ct);
-            var kept = await context.KeepAnswerAsync(Results.Created($"/users/{created.Id}", created), answer => answers.KeepAsync(session, answer, ct));
+            var stored = await context.KeepAnswerAsync(
+                Results.Created($"/users/{created.Id}", created), response => responseStore.KeepAsync(session, response, ct));
             await stop.AtAsync(StopPoint.BeforeCommit);
-            return kept;
+            return stored;
         });
         await stop.AtAsync(StopPoint.AfterCommit);
         return result;

@@ -24,8 +24,11 @@ internal static class SqlShop
         app.MapControllers();
     }
 
-    private static async Task<IResult> RegisterAsync(NewUser user, ShopDb db) =>
-        await db.RegisterAsync(user.Email) is { } created ? Results.Created($"/users/{created.Id}", created) : Results.BadRequest("taken");
+    private static async Task<IResult> RegisterAsync(NewUser user, ShopDb db)
+    {
+        var created = await db.RegisterAsync(user.Email);
+        return created is null ? Results.BadRequest("taken") : Results.Created($"/users/{created.Id}", created);
+    }
 
     private static DbContextOptionsBuilder Use(this DbContextOptionsBuilder options, Database database, string connection) => database switch
     {

@@ -7,8 +7,11 @@ namespace RedisLocking.ExactlyOnce.Shop;
 public sealed class UsersController(ISender sender) : ControllerBase
 {
     [HttpPost, Idempotent, Fenced<ShopDb>]
-    public async Task<IActionResult> PostAsync(RegisterUser request) =>
-        await sender.Send(request) is { } created ? Created($"/users/{created.Id}", created) : BadRequest("taken");
+    public async Task<IActionResult> PostAsync(RegisterUser request)
+    {
+        var created = await sender.Send(request);
+        return created is null ? BadRequest("taken") : Created($"/users/{created.Id}", created);
+    }
 }
 
 [Locked("register:{Email}"), Fenced<ShopDb>]

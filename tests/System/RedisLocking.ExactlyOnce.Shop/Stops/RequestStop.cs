@@ -6,7 +6,8 @@ namespace RedisLocking.ExactlyOnce.Shop;
 /// </summary>
 public sealed class RequestStop
 {
-    public const string Header = "Stop-At", FileName = "reached";
+    public const string Header = "Stop-At";
+    public const string FileName = "reached";
 
     private StopPoint? _point;
 

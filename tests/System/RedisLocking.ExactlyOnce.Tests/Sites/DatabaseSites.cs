@@ -5,17 +5,32 @@ namespace RedisLocking.ExactlyOnce.Tests.Sites;
 
 public sealed class PostgreSqlSite() : Site(Database.PostgreSql)
 {
-    protected override async Task<string> StartDatabaseAsync() => $"{Own(await PostgresServer.StartAsync()).ConnectionString};Database=shop";
+    protected override async Task<string> StartDatabaseAsync()
+    {
+        var server = await PostgresServer.StartAsync();
+        Own(server);
+        return $"{server.ConnectionString};Database=shop";
+    }
 }
 
 public sealed class MySqlSite() : Site(Database.MySql)
 {
-    protected override async Task<string> StartDatabaseAsync() => $"{Own(await MySqlServer.StartAsync()).ConnectionString};Database=shop";
+    protected override async Task<string> StartDatabaseAsync()
+    {
+        var server = await MySqlServer.StartAsync();
+        Own(server);
+        return $"{server.ConnectionString};Database=shop";
+    }
 }
 
 public sealed class MongoSite() : Site(Database.MongoDB)
 {
-    protected override async Task<string> StartDatabaseAsync() => Own(await MongoServer.StartReplicaSetAsync()).ConnectionString;
+    protected override async Task<string> StartDatabaseAsync()
+    {
+        var server = await MongoServer.StartReplicaSetAsync();
+        Own(server);
+        return server.ConnectionString;
+    }
 }
 
 public sealed class SqliteSite() : Site(Database.Sqlite)
@@ -23,9 +38,13 @@ public sealed class SqliteSite() : Site(Database.Sqlite)
     // SQLite has no server that could terminate the transaction. The file stays locked until the process resumes or exits.
     internal override bool IsBlockedByStop(StopPoint point) => point is StopPoint.AfterRead or StopPoint.BeforeCommit;
 
-    protected override Task<string> StartDatabaseAsync() => Task.FromResult($"Data Source={Path.Combine(Own(new Folder()).FullName, "shop.db")}");
+    protected override Task<string> StartDatabaseAsync()
+    {
+        var folder = Own(new TemporaryFolder());
+        return Task.FromResult($"Data Source={Path.Combine(folder.FullName, "shop.db")}");
+    }
 
-    private sealed class Folder : IAsyncDisposable
+    private sealed class TemporaryFolder : IAsyncDisposable
     {
         public string FullName { get; } = Directory.CreateTempSubdirectory("redis-locking-sqlite-").FullName;
 

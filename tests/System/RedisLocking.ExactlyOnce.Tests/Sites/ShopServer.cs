@@ -33,7 +33,14 @@ internal sealed class ShopServer : IAsyncDisposable
     public async Task<RegistrationResponse> RegisterAsync(Registration registration)
     {
         RegistrationResponse result = null!;
-        await Eventually.BecomesTrueAsync(async () => !(result = await SendAsync(registration)).IsRetryable, "a registration gets a final response", MaxWait);
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                result = await SendAsync(registration);
+                return !result.IsRetryable;
+            },
+            "a registration gets a final response",
+            MaxWait);
         return result;
     }
 
@@ -70,7 +77,7 @@ internal sealed class ShopServer : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private string EndOfLog() =>
+    private string GetEndOfLog() =>
         string.Join('\n', Process.Log.Split('\n').Where(line => !line.TrimStart().StartsWith("at ", StringComparison.Ordinal)).TakeLast(40));
 
     private async Task<RegistrationResponse> SendAsync(Registration registration, StopPoint? point = null)
@@ -82,8 +89,8 @@ internal sealed class ShopServer : IAsyncDisposable
 
         using var response = await _http.SendAsync(request);
         if (response.StatusCode is not (HttpStatusCode.Created or HttpStatusCode.BadRequest or HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable))
-            Assert.Fail($"The shop returned {response.StatusCode}. The end of its log:{Environment.NewLine}{EndOfLog()}");
-        return new RegistrationResponse(response.StatusCode, response.Headers.Location?.OriginalString,
-            response.IsSuccessStatusCode ? await response.Content.ReadFromJsonAsync<User>() : null);
+            Assert.Fail($"The shop returned {response.StatusCode}. The end of its log:{Environment.NewLine}{GetEndOfLog()}");
+        var user = response.IsSuccessStatusCode ? await response.Content.ReadFromJsonAsync<User>() : null;
+        return new RegistrationResponse(response.StatusCode, response.Headers.Location?.OriginalString, user);
     }
 }

@@ -17,7 +17,8 @@ public abstract class Site(Database database) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _redis = Own(await RedisServer.StartAsync());
-        _settings = [$"--Redis={_redis.Endpoint}", $"--Database={database}", $"--Connection={await StartDatabaseAsync()}"];
+        var connectionString = await StartDatabaseAsync();
+        _settings = [$"--Redis={_redis.Endpoint}", $"--Database={database}", $"--Connection={connectionString}"];
         Survivor = await StartShopAsync();
     }
 

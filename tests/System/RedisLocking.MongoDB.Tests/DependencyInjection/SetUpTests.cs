@@ -11,7 +11,7 @@ namespace RedisLocking.MongoDB.Tests.DependencyInjection;
 public sealed class SetUpTests(MongoFixture mongo)
 {
     [Fact]
-    public async Task MongoAnswerStore_is_the_response_store_in_any_registration_order()
+    public async Task MongoDB_response_store_is_used_in_any_registration_order()
     {
         var database = mongo.NewDatabase();
         await using var before = new ServiceCollection().AddMongoFencing(_ => database).AddInMemoryLocking().BuildServiceProvider();
@@ -28,12 +28,14 @@ public sealed class SetUpTests(MongoFixture mongo)
 
         await Task.WhenAll(StartAsync(database), StartAsync(database));
 
-        var names = await (await database.ListCollectionNamesAsync()).ToListAsync();
+        var nameCursor = await database.ListCollectionNamesAsync();
+        var names = await nameCursor.ToListAsync();
         names.ShouldBe(["lock_fence", "lock_fence.transactions", "idempotent_answers", "idempotent_answers.transactions"], ignoreOrder: true);
         foreach (var name in names)
         {
-            (await (await database.GetCollection<BsonDocument>(name).Indexes.ListAsync()).ToListAsync())
-                .ShouldContain(index => index.Contains("expireAfterSeconds"));
+            var indexCursor = await database.GetCollection<BsonDocument>(name).Indexes.ListAsync();
+            var indexes = await indexCursor.ToListAsync();
+            indexes.ShouldContain(index => index.Contains("expireAfterSeconds"));
         }
     }
 

@@ -21,7 +21,8 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
     public async Task Document_accepts_a_lease_until_a_newer_one_writes_and_rejects_a_duplicate_token(bool isUpsert)
     {
         await _products.InsertOneAsync(new Product(1, 10));
-        var (first, options) = (new TestLease(Lock, 5), isUpsert ? Upsert : null);
+        var first = new TestLease(Lock, 5);
+        var options = isUpsert ? Upsert : null;
 
         await SellAsync(first, options);
         await SellAsync(first, options);
@@ -30,13 +31,14 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
         (await SellAsync(first, options).ShouldThrowAsync<LockLostException>()).Message.ShouldContain("'products'");
         await SellAsync(new TestLease(Lock, 6), options).ShouldThrowAsync<LockLostException>();
         await SellAsync(new TestLease(Lock, 7) { IsLost = true }, options).ShouldThrowAsync<LockLostException>();
-        (await AllAsync()).ShouldBe([new Product(1, 7)]);
+        (await ReadAllAsync()).ShouldBe([new Product(1, 7)]);
     }
 
     [Fact]
     public async Task Missing_match_is_not_a_rejection_and_does_not_hide_one()
     {
-        var (earlier, later) = (new TestLease(Lock, 5), new TestLease(Lock, 6));
+        var earlier = new TestLease(Lock, 5);
+        var later = new TestLease(Lock, 6);
         (await SellAsync(later)).MatchedCount.ShouldBe(0);
         (await _products.FindFencedAsync(later, product => product.Id == 1)).ShouldBeNull();
         await _products.InsertOneAsync(new Product(1, 1));
@@ -67,7 +69,7 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
                 new TestLease(Lock, token), product => product.Id == 1, Builders<Product>.Update.Set(product => product.Stock, token), Upsert)).AsTask()));
 
         failures.ShouldAllBe(failure => failure == null || failure is LockLostException);
-        (await AllAsync()).ShouldBe([new Product(1, 8)]);
+        (await ReadAllAsync()).ShouldBe([new Product(1, 8)]);
     }
 
     [Fact]
@@ -96,7 +98,7 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
 
         await SellAsync(new TestLease(Lock, 6)).ShouldThrowAsync<LockLostException>();
         (await SellAsync(new TestLease(Lock, 7, "$id"))).MatchedCount.ShouldBe(1);
-        (await AllAsync()).ShouldBe([new Product(1, 39)]);
+        (await ReadAllAsync()).ShouldBe([new Product(1, 39)]);
         restock.ShouldBe(BsonDocument.Parse("{ $set: { Stock: 20 } }"));
     }
 
@@ -125,7 +127,7 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
     private Task<UpdateResult> SellAsync(ILockLease lease, UpdateOptions? options = null) =>
         _products.UpdateFencedAsync(lease, product => product.Id == 1, Sell, options);
 
-    private Task<List<Product>> AllAsync() => _products.Find("{}").ToListAsync();
+    private Task<List<Product>> ReadAllAsync() => _products.Find("{}").ToListAsync();
 
     [BsonIgnoreExtraElements]
     private sealed record Product(int Id, int Stock);

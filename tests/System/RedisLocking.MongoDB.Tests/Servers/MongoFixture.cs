@@ -25,8 +25,10 @@ public sealed class MongoFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _servers.Add(_replicaSet = await MongoServer.StartReplicaSetAsync(requiresAuthentication: true));
-        _servers.Add(_standalone = await MongoServer.StartStandaloneAsync());
+        _replicaSet = await MongoServer.StartReplicaSetAsync(requiresAuthentication: true);
+        _servers.Add(_replicaSet);
+        _standalone = await MongoServer.StartStandaloneAsync();
+        _servers.Add(_standalone);
         await CreateUserAsync(Connect(user: null), "root", "root");
         await CreateUserAsync(Connect("root"), "shop", "readWriteAnyDatabase");
         await CreateUserAsync(Connect("root"), "other", "readWriteAnyDatabase");
@@ -46,7 +48,8 @@ public sealed class MongoFixture : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        _clients.ForEach(client => client.Dispose());
+        foreach (var client in _clients)
+            client.Dispose();
         foreach (var server in _servers)
             await server.DisposeAsync();
     }

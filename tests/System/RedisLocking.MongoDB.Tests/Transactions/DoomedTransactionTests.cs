@@ -4,11 +4,11 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MongoDB.Tests.Transactions;
 
-/// <summary>After a failed guard the session commits nothing, even if the application swallows the exception.</summary>
+/// <summary>Verifies that after a failed guard, the session commits nothing, even if the application swallows the exception.</summary>
 public sealed class DoomedTransactionTests(MongoFixture mongo)
 {
     public static TheoryData<string, bool> Failures =>
-        new MatrixTheoryData<string, bool>(["refused", "lost", "cancelled", "answer refused", "other client"], [false, true]);
+        new MatrixTheoryData<string, bool>(["rejected", "lost", "canceled", "response rejected", "other client"], [false, true]);
 
     [Theory]
     [MemberData(nameof(Failures))]
@@ -30,7 +30,7 @@ public sealed class DoomedTransactionTests(MongoFixture mongo)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task WithTransaction_does_not_retry_a_doomed_transaction_and_the_session_can_be_reused(bool writesAfterwards)
+    public async Task WithTransaction_does_not_retry_a_rejected_transaction_and_the_session_can_be_reused(bool writesAfterwards)
     {
         var shop = await CreateAsync();
         using var session = await mongo.Client.StartSessionAsync();
@@ -38,9 +38,10 @@ public sealed class DoomedTransactionTests(MongoFixture mongo)
 
         await session.WithTransactionAsync(async (open, _) =>
         {
-            (++attempts).ShouldBe(1);
+            attempts++;
+            attempts.ShouldBe(1);
             await shop.RecordAsync(open, 1);
-            await FailAsync(shop, open, "refused");
+            await FailAsync(shop, open, "rejected");
             if (writesAfterwards)
                 await shop.RecordAsync(open, 2);
             return true;
@@ -53,13 +54,16 @@ public sealed class DoomedTransactionTests(MongoFixture mongo)
     }
 
     [Fact]
-    public async Task Guard_that_never_reached_the_server_also_dooms_the_transaction()
+    public async Task Guard_that_never_reached_the_server_also_fails_the_transaction()
     {
         var direct = await CreateAsync();
         await using var network = TcpProxy.Start(mongo.ReplicaSetPort);
         await network.RefuseConnectionsAsync();
         var shop = direct.Through(mongo.Connect(configure: settings =>
-            (settings.Server, settings.ServerSelectionTimeout) = (new MongoServerAddress("127.0.0.1", network.Port), TimeSpan.FromMilliseconds(200))));
+        {
+            settings.Server = new MongoServerAddress("127.0.0.1", network.Port);
+            settings.ServerSelectionTimeout = TimeSpan.FromMilliseconds(200);
+        }));
         using var session = await shop.BeginAsync();
 
         await shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 5)).ShouldThrowAsync<TimeoutException>();
@@ -82,11 +86,11 @@ public sealed class DoomedTransactionTests(MongoFixture mongo)
 
     private Task FailAsync(Shop shop, IClientSessionHandle session, string failure) => failure switch
     {
-        "refused" => shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 5)).ShouldThrowAsync<LockLostException>(),
+        "rejected" => shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 5)).ShouldThrowAsync<LockLostException>(),
         "lost" => shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 7) { IsLost = true }).ShouldThrowAsync<LockLostException>(),
-        "cancelled" => Assert.ThrowsAnyAsync<OperationCanceledException>(
+        "canceled" => Assert.ThrowsAnyAsync<OperationCanceledException>(
             () => shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 7), new CancellationToken(canceled: true))),
-        "answer refused" => shop.ResponseStore.KeepAsync(session, new(Shop.Order, new(5), new byte[] { 1 }, new byte[] { 2 }, TimeSpan.FromDays(1)))
+        "response rejected" => shop.ResponseStore.KeepAsync(session, new(Shop.Order, new(5), new byte[] { 1 }, new byte[] { 2 }, TimeSpan.FromDays(1)))
             .ShouldThrowAsync<LockLostException>(),
         _ => shop.Through(mongo.Connect()).Fence.GuardAsync(session, new TestLease(Shop.Order, 7)).ShouldThrowAsync<ArgumentException>(),
     };

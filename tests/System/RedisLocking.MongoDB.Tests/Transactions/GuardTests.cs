@@ -11,7 +11,8 @@ public sealed class GuardTests(MongoFixture mongo)
     public async Task Lease_can_write_until_a_newer_one_has_written()
     {
         var shop = await Shop.CreateAsync(mongo);
-        var (first, second) = (new TestLease(Shop.Order, 9_007_199_254_740_990), new TestLease(Shop.Order, 9_007_199_254_740_991));
+        var first = new TestLease(Shop.Order, 9_007_199_254_740_990);
+        var second = new TestLease(Shop.Order, 9_007_199_254_740_991);
 
         await shop.WriteAsync(first);
         await shop.WriteAsync(first);
@@ -101,14 +102,14 @@ public sealed class GuardTests(MongoFixture mongo)
             var rejection = await Record.ExceptionAsync(() => shop.InTransactionAsync(async session =>
             {
                 await shop.Fence.GuardAsync(session, lease);
-                var place = await shop.Writes.CountDocumentsAsync(session, "{}");
-                await shop.Writes.InsertOneAsync(session, new BsonDocument { { "token", (long)token }, { "place", place } });
+                var position = await shop.Writes.CountDocumentsAsync(session, "{}");
+                await shop.Writes.InsertOneAsync(session, new BsonDocument { { "token", (long)token }, { "position", position } });
             }));
             rejection?.ShouldBeOfType<LockLostException>();
         }));
 
         var writes = await shop.Writes.Find("{}").Sort("{ token: 1 }").ToListAsync();
-        writes.Select(write => write["place"].ToInt32()).ShouldBe(Enumerable.Range(0, writes.Count));
+        writes.Select(write => write["position"].ToInt32()).ShouldBe(Enumerable.Range(0, writes.Count));
         writes[^1]["token"].AsInt64.ShouldBe(8);
     }
 

@@ -10,7 +10,9 @@ public sealed class MongoAnswerStoreTests(MongoFixture mongo)
 {
     private static readonly LockName Name = "$idempotency:a";
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
-    private static readonly byte[] Request = [1, 0, 255], OtherRequest = [1, 0, 254], Response = [0, 128, 255];
+    private static readonly byte[] Request = [1, 0, 255];
+    private static readonly byte[] OtherRequest = [1, 0, 254];
+    private static readonly byte[] Response = [0, 128, 255];
 
     [Fact]
     public async Task Response_is_committed_together_with_its_data()
@@ -74,7 +76,8 @@ public sealed class MongoAnswerStoreTests(MongoFixture mongo)
     public async Task Record_expires_and_its_TTL_index_removes_it()
     {
         var database = mongo.NewDatabase();
-        var (store, records) = (new MongoAnswerStore(database, "answers"), database.GetCollection<BsonDocument>("answers"));
+        var store = new MongoAnswerStore(database, "responses");
+        var records = database.GetCollection<BsonDocument>("responses");
         await store.KeepAsync(new(Name, new(5), Request, Response, TimeSpan.FromMilliseconds(1)));
 
         await Eventually.BecomesTrueAsync(async () => await store.FindAsync(Name) is null, "the record has expired");
@@ -91,8 +94,12 @@ public sealed class MongoAnswerStoreTests(MongoFixture mongo)
     {
         await using var network = TcpProxy.Start(mongo.ReplicaSetPort);
         await network.RefuseConnectionsAsync();
-        var store = new MongoAnswerStore(mongo.NewDatabase(mongo.Connect(configure: settings =>
-            (settings.Server, settings.ServerSelectionTimeout) = (new MongoServerAddress("127.0.0.1", network.Port), TimeSpan.FromMilliseconds(100)))));
+        var client = mongo.Connect(configure: settings =>
+        {
+            settings.Server = new MongoServerAddress("127.0.0.1", network.Port);
+            settings.ServerSelectionTimeout = TimeSpan.FromMilliseconds(100);
+        });
+        var store = new MongoAnswerStore(mongo.NewDatabase(client));
 
         await store.FindAsync(Name).AsTask().ShouldThrowAsync<LockUnavailableException>();
         await store.BeginAsync(Name, new(5), Request, Day).AsTask().ShouldThrowAsync<LockUnavailableException>();

@@ -8,7 +8,8 @@ namespace RedisLocking.MongoDB.Tests.Transactions;
 public sealed class PausedHolderTests(MongoFixture mongo)
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
-    private static readonly byte[] Request = [1], Response = [2];
+    private static readonly byte[] Request = [1];
+    private static readonly byte[] Response = [2];
 
     [Fact]
     public async Task Next_holder_aborts_the_open_transaction_of_a_paused_holder()

@@ -62,5 +62,9 @@ internal sealed class Shop(IMongoDatabase database)
 
     public Task RecordAsync(IClientSessionHandle session, long token) => Writes.InsertOneAsync(session, new BsonDocument("token", token));
 
-    public async Task<long[]> TokensAsync() => [.. (await Writes.Find("{}").ToListAsync()).Select(write => write["token"].AsInt64).Order()];
+    public async Task<long[]> TokensAsync()
+    {
+        var writes = await Writes.Find("{}").ToListAsync();
+        return [.. writes.Select(write => write["token"].AsInt64).Order()];
+    }
 }

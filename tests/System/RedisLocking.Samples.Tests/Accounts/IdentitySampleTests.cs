@@ -9,7 +9,8 @@ namespace RedisLocking.Samples.Tests.Accounts;
 /// <summary>Tests samples/Identity with two instances that share a database and a Redis server.</summary>
 public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) : IClassFixture<IdentitySampleTests.Site>
 {
-    private const string Password = "Right-1-password", Form = "Identity/Account/Register";
+    private const string Password = "Right-1-password";
+    private const string Form = "Identity/Account/Register";
 
     [Fact]
     public async Task One_of_two_concurrent_API_registrations_gets_the_duplicate_name_error()
@@ -39,8 +40,10 @@ public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) :
         using var browser = new HttpClient(new HttpClientHandler { UseCookies = false });
         var send = await OpenFormAsync(browser);
 
-        (await (await send(0, "")).Content.ReadAsStringAsync()).ShouldContain(">The Email field is required.<");
-        (await (await PostAsync(0, "register", "", Password)).Content.ReadAsStringAsync()).ShouldContain("InvalidEmail");
+        var formResponse = await send(0, "");
+        (await formResponse.Content.ReadAsStringAsync()).ShouldContain(">The Email field is required.<");
+        var apiResponse = await PostAsync(0, "register", "", Password);
+        (await apiResponse.Content.ReadAsStringAsync()).ShouldContain("InvalidEmail");
     }
 
     [Fact]
@@ -53,7 +56,8 @@ public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) :
         for (var attempt = 0; attempt < 5; attempt++)
             await PostAsync(0, "login", "eve@example.com", "wrong");
 
-        (await (await PostAsync(1, "login", "eve@example.com", Password)).Content.ReadAsStringAsync()).ShouldContain("LockedOut");
+        var response = await PostAsync(1, "login", "eve@example.com", Password);
+        (await response.Content.ReadAsStringAsync()).ShouldContain("LockedOut");
     }
 
     [GeneratedRegex("__RequestVerificationToken\"[^>]* value=\"([^\"]+)")]
@@ -65,8 +69,10 @@ public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) :
     private async Task<Func<int, string, Task<HttpResponseMessage>>> OpenFormAsync(HttpClient browser)
     {
         using var page = await browser.GetAsync(new Uri(site.Servers[0].Http.BaseAddress!, Form));
-        var token = TokenField().Match(await page.Content.ReadAsStringAsync()).Groups[1].Value;
-        browser.DefaultRequestHeaders.Add("Cookie", page.Headers.GetValues("Set-Cookie").Single(cookie => cookie.Contains("Antiforgery")).Split(';')[0]);
+        var html = await page.Content.ReadAsStringAsync();
+        var token = TokenField().Match(html).Groups[1].Value;
+        var antiforgeryCookie = page.Headers.GetValues("Set-Cookie").Single(cookie => cookie.Contains("Antiforgery"));
+        browser.DefaultRequestHeaders.Add("Cookie", antiforgeryCookie.Split(';')[0]);
         return (server, email) => browser.PostAsync(new Uri(site.Servers[server].Http.BaseAddress!, Form), new FormUrlEncodedContent(
             [new("Input.Email", email), new("Input.Password", Password), new("Input.ConfirmPassword", Password), new("__RequestVerificationToken", token)]));
     }

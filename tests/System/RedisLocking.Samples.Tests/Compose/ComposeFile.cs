@@ -10,8 +10,12 @@ internal sealed class ComposeFile
 
     public Dictionary<string, object?> Volumes { get; set; } = [];
 
-    public static ComposeFile Read() => new DeserializerBuilder().WithNamingConvention(UnderscoredNamingConvention.Instance).Build()
-        .Deserialize<ComposeFile>(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "docker-compose.yml")));
+    public static ComposeFile Read()
+    {
+        var yaml = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "docker-compose.yml"));
+        var deserializer = new DeserializerBuilder().WithNamingConvention(UnderscoredNamingConvention.Instance).Build();
+        return deserializer.Deserialize<ComposeFile>(yaml);
+    }
 }
 
 internal sealed class ComposeService

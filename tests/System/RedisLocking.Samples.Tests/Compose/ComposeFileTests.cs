@@ -42,7 +42,10 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
     [Fact]
     public void Compose_volumes_are_declared_and_nginx_balances_both_API_servers()
     {
-        var used = File.Services.Values.SelectMany(service => service.Volumes).Select(volume => volume.Split(':')[0]).Where(volume => !volume.StartsWith('.'));
+        var used = File.Services.Values
+            .SelectMany(service => service.Volumes)
+            .Select(volume => volume.Split(':')[0])
+            .Where(volume => !volume.StartsWith('.'));
         used.ShouldBe(File.Volumes.Keys, ignoreOrder: true);
 
         var nginx = System.IO.File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "nginx.conf"));
@@ -64,7 +67,7 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
     [MemberData(nameof(ApiServers))]
     public async Task API_server_uses_every_Compose_setting(string name)
     {
-        var settings = Settings(name, typeof(RegisterUser));
+        var settings = ReadSettings(name, typeof(RegisterUser));
         var users = new NpgsqlConnectionStringBuilder(settings["ConnectionStrings:Users"]);
         File.Services.ShouldContainKey(users.Host!);
         File.Services["postgres"].Environment.ShouldSatisfyAllConditions(
@@ -78,7 +81,7 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
             "ConnectionStrings:Redis" => redis.Server.ConnectionString,
             "ConnectionStrings:Users" => postgres.Server.ConnectionString,
             "Points:BaseUrl" => setting.Value,
-            _ => throw new NotSupportedException($"The API knows no setting {setting.Key}."),
+            _ => throw new NotSupportedException($"The API has no setting {setting.Key}."),
         }));
         api.Services.GetRequiredService<ILockProvider>().ShouldBeOfType<RedisLockProvider>();
         api.Services.GetRequiredService<IUserStore>().ShouldBeOfType<PostgresUserStore>();
@@ -90,16 +93,16 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
     [Fact]
     public async Task Points_service_uses_its_Compose_setting()
     {
-        var settings = Settings("points", typeof(PointsTotal));
+        var settings = ReadSettings("points", typeof(PointsTotal));
         settings.ShouldBe(new Dictionary<string, string> { ["ConnectionStrings:Redis"] = "redis:6379" });
 
         await using var service = Start<PointsTotal>(new Dictionary<string, string> { ["ConnectionStrings:Redis"] = redis.Server.ConnectionString });
         using var http = service.CreateClient();
-        using var acquired = await http.PutAsJsonAsync($"points/{Guid.NewGuid()}", new { points = 100 });
+        using var response = await http.PutAsJsonAsync($"points/{Guid.NewGuid()}", new { points = 100 });
         (await redis.Server.CliAsync("HLEN", $"{_keySpace}:points")).Number.ShouldBe(1);
     }
 
-    private static Dictionary<string, string> Settings(string name, Type program)
+    private static Dictionary<string, string> ReadSettings(string name, Type program)
     {
         var service = File.Services[name];
         service.Build.ShouldNotBeNull().Args["SAMPLE"].ShouldBe(program.Assembly.GetName().Name);

@@ -39,7 +39,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
     [Fact]
     public async Task Second_user_sees_the_editor_and_is_rejected_until_the_edit_is_canceled()
     {
-        var document = await site.Database.AddAsync("a text");
+        var document = await site.Database.AddAsync("some text");
         await using var ann = await site.OpenAsync(site.A, "ann", document);
         await using var bob = await site.OpenAsync(site.B, "bob", document);
         await ann.EditAsync();
@@ -59,7 +59,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
     [Fact]
     public async Task Editor_evicted_by_an_administrator_is_notified_and_keeps_the_draft()
     {
-        var document = await site.Database.AddAsync("a text");
+        var document = await site.Database.AddAsync("some text");
         await using var ann = await site.OpenAsync(site.A, "ann", document);
         await using var root = await site.OpenAsync(site.B, "root", document);
         await ann.EditAsync();
@@ -86,7 +86,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
     [Fact]
     public async Task Page_whose_lease_expired_cannot_overwrite_a_newer_save()
     {
-        var document = await site.Database.AddAsync("a text");
+        var document = await site.Database.AddAsync("some text");
         await using var ann = await site.OpenAsync(site.A, "ann", document);
         await using var bob = await site.OpenAsync(site.B, "bob", document);
         await ann.EditAsync();

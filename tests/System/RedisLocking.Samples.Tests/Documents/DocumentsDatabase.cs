@@ -41,7 +41,11 @@ internal sealed class DocumentsDatabase : IAsyncDisposable
         return id;
     }
 
-    public async Task<string> TextAsync(int id) => (await Store.FindAsync(id))!.Text;
+    public async Task<string> TextAsync(int id)
+    {
+        var document = await Store.FindAsync(id);
+        return document!.Text;
+    }
 
     public ValueTask DisposeAsync() => _database.DisposeAsync();
 }

@@ -42,23 +42,23 @@ public sealed class EditingRequestTests : IAsyncLifetime
         foreach (var text in new[] { null, "a\0b", new string('x', 100_001) })
             (await _api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle = _handle, text })).ShouldBe(HttpStatusCode.BadRequest);
 
-        (await _api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle = _handle, text = "a text" })).ShouldBe(HttpStatusCode.NoContent);
+        (await _api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle = _handle, text = "some text" })).ShouldBe(HttpStatusCode.NoContent);
     }
 
     [Fact]
     public async Task Editing_requires_sign_in_and_takeover_requires_an_administrator()
     {
-        (await _api.StatusAsync(null, HttpMethod.Post, "documents/2/edit", null)).ShouldBe(HttpStatusCode.Unauthorized);
-        (await _api.StatusAsync("bob", HttpMethod.Post, "documents/1/take-over", null)).ShouldBe(HttpStatusCode.Forbidden);
-        (await _api.StatusAsync("admin", HttpMethod.Post, "documents/1/take-over", null)).ShouldBe(HttpStatusCode.OK);
+        (await _api.StatusAsync(user: null, HttpMethod.Post, "documents/2/edit")).ShouldBe(HttpStatusCode.Unauthorized);
+        (await _api.StatusAsync("bob", HttpMethod.Post, "documents/1/take-over")).ShouldBe(HttpStatusCode.Forbidden);
+        (await _api.StatusAsync("admin", HttpMethod.Post, "documents/1/take-over")).ShouldBe(HttpStatusCode.OK);
         (await _api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle = _handle, text = "too late" })).ShouldBe(HttpStatusCode.Gone);
     }
 
     [Fact]
     public async Task Editing_a_missing_document_returns_404_and_leaves_it_unlocked()
     {
-        (await _api.StatusAsync("ann", HttpMethod.Post, "documents/99/edit", null)).ShouldBe(HttpStatusCode.NotFound);
-        (await _api.StatusAsync("bob", HttpMethod.Post, "documents/99/edit", null)).ShouldBe(HttpStatusCode.NotFound);
+        (await _api.StatusAsync("ann", HttpMethod.Post, "documents/99/edit")).ShouldBe(HttpStatusCode.NotFound);
+        (await _api.StatusAsync("bob", HttpMethod.Post, "documents/99/edit")).ShouldBe(HttpStatusCode.NotFound);
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class EditingRequestTests : IAsyncLifetime
     {
         var documents = Substitute.For<IDocumentStore>();
         documents.OpenAsync(1, Arg.Any<ILockLease>()).Returns(Document.Examples[0]);
-        documents.SaveAsync(1, Arg.Any<string>(), "ann", Arg.Any<ILockLease>()).ThrowsAsync(new LockLostException("document:1", "refused"));
+        documents.SaveAsync(1, Arg.Any<string>(), "ann", Arg.Any<ILockLease>()).ThrowsAsync(new LockLostException("document:1", "rejected"));
         await using var api = new EditorApi(documents);
         var handle = await api.EditAsync("ann", 1);
 
@@ -82,10 +82,10 @@ public sealed class EditingRequestTests : IAsyncLifetime
         await using var api = new EditorApi(documents);
         var handle = await api.EditAsync("ann", 1);
 
-        (await api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "a text", close = true }))
+        (await api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "some text", close = true }))
             .ShouldBe(HttpStatusCode.ServiceUnavailable);
-        (await api.StatusAsync("bob", HttpMethod.Post, "documents/1/edit", null)).ShouldBe(HttpStatusCode.Conflict);
-        (await api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "a text", close = true })).ShouldBe(HttpStatusCode.NoContent);
-        (await api.StatusAsync("bob", HttpMethod.Post, "documents/1/edit", null)).ShouldBe(HttpStatusCode.OK);
+        (await api.StatusAsync("bob", HttpMethod.Post, "documents/1/edit")).ShouldBe(HttpStatusCode.Conflict);
+        (await api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "some text", close = true })).ShouldBe(HttpStatusCode.NoContent);
+        (await api.StatusAsync("bob", HttpMethod.Post, "documents/1/edit")).ShouldBe(HttpStatusCode.OK);
     }
 }

@@ -28,11 +28,12 @@ internal sealed class EditorApi : IAsyncDisposable
     /// <summary>Starts an edit and returns its handle.</summary>
     public async Task<string> EditAsync(string user, int document)
     {
-        using var response = await SendAsync(user, HttpMethod.Post, $"documents/{document}/edit", null);
-        return (await response.Content.ReadFromJsonAsync<EditStarted>())!.Handle.Value;
+        using var response = await SendAsync(user, HttpMethod.Post, $"documents/{document}/edit", body: null);
+        var edit = await response.Content.ReadFromJsonAsync<EditStarted>();
+        return edit!.Handle.Value;
     }
 
-    public async Task<HttpStatusCode> StatusAsync(string? user, HttpMethod method, string path, object? body)
+    public async Task<HttpStatusCode> StatusAsync(string? user, HttpMethod method, string path, object? body = null)
     {
         using var response = await SendAsync(user, method, path, body);
         return response.StatusCode;

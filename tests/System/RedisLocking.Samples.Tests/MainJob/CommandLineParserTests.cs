@@ -5,11 +5,11 @@ namespace RedisLocking.Samples.Tests;
 public sealed class CommandLineParserTests
 {
     [Fact]
-    public void Parse_NoOptions_ReturnsTheDefaults() =>
+    public void Empty_command_line_gives_the_default_options() =>
         CommandLineParser.Parse([]).ShouldBe(new JobOptions { Servers = 2, Users = 20, Requests = 50 });
 
     [Fact]
-    public void Parse_AllOptionsInBothForms_ReturnsTheirValues() =>
+    public void Options_are_parsed_with_and_without_an_equals_sign() =>
         CommandLineParser.Parse(["--servers", "3", "--users=4", "--requests", "5", "--redis=[::1]:6380", "--json"])
             .ShouldBe(new JobOptions { Servers = 3, Users = 4, Requests = 5, Redis = "[::1]:6380", Json = true });
 
@@ -25,6 +25,6 @@ public sealed class CommandLineParserTests
     [InlineData("--redis must be HOST:PORT, as in 127.0.0.1:6379, not 'a:1,b:2'.", "--redis", "a:1,b:2")]
     [InlineData("'--user' is no option of this program.", "--user", "5")]
     [InlineData("'extra' is no option of this program.", "extra")]
-    public void Parse_InvalidOption_ThrowsWithTheReason(string message, params string[] arguments) =>
+    public void Invalid_command_line_option_throws_with_the_reason(string message, params string[] arguments) =>
         Should.Throw<UsageException>(() => CommandLineParser.Parse(arguments)).Message.ShouldBe(message);
 }

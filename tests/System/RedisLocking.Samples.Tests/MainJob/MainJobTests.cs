@@ -14,7 +14,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
 
         error.ShouldBe("");
         var result = JsonSerializer.Deserialize<JsonElement>(output);
-        ShouldBeOnceEach(result, "Redis", servers: 3, users: 3, requests: 120);
+        ShouldRegisterEachUserOnce(result, "Redis", servers: 3, users: 3, requests: 120);
         result.GetProperty("withoutLock").GetProperty("usersStored").GetInt32().ShouldBeGreaterThan(3);
         result.GetProperty("withoutLock").GetProperty("pointsGranted").GetInt32().ShouldBeGreaterThan(300);
         exitCode.ShouldBe(0);
@@ -26,7 +26,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
         var (exitCode, output, error) = await MainJob.RunAsync(["--json", "--users=2", "--requests=40"], path: NoPrograms);
 
         error.ShouldBe("");
-        ShouldBeOnceEach(JsonSerializer.Deserialize<JsonElement>(output), "Garnet", servers: 2, users: 2, requests: 80);
+        ShouldRegisterEachUserOnce(JsonSerializer.Deserialize<JsonElement>(output), "Garnet", servers: 2, users: 2, requests: 80);
         exitCode.ShouldBe(0);
     }
 
@@ -34,13 +34,13 @@ public sealed class MainJobTests(RedisServerFixture redis)
     public async Task Two_hundred_identical_requests_through_two_processes_register_once_and_leave_nothing_in_redis()
     {
         await using var server = await RedisServer.StartAsync();
-        await server.CliAsync("SET", "somebody", "else");
+        await server.CliAsync("SET", "unrelated", "else");
 
         var (exitCode, output, _) = await MainJob.RunAsync(["--json", "--users", "1", "--requests", "200", "--redis", server.Endpoint]);
 
-        ShouldBeOnceEach(JsonSerializer.Deserialize<JsonElement>(output), "Redis", servers: 2, users: 1, requests: 200);
+        ShouldRegisterEachUserOnce(JsonSerializer.Deserialize<JsonElement>(output), "Redis", servers: 2, users: 1, requests: 200);
         exitCode.ShouldBe(0);
-        (await server.CliAsync("KEYS", "*")).Texts.ShouldBe(["somebody"]);
+        (await server.CliAsync("KEYS", "*")).Texts.ShouldBe(["unrelated"]);
     }
 
     [Fact]
@@ -71,14 +71,14 @@ public sealed class MainJobTests(RedisServerFixture redis)
     [Fact]
     public async Task Sample_reports_an_unreachable_Redis()
     {
-        await using var gone = await RedisServer.StartAsync();
-        await gone.KillAsync();
+        await using var stopped = await RedisServer.StartAsync();
+        await stopped.KillAsync();
 
-        var (exitCode, output, error) = await MainJob.RunAsync(["--json", "--redis", gone.Endpoint]);
+        var (exitCode, output, error) = await MainJob.RunAsync(["--json", "--redis", stopped.Endpoint]);
 
         exitCode.ShouldBe(1);
         output.ShouldBe("");
-        error.ShouldContain($"There is no Redis to be used at {gone.Endpoint}");
+        error.ShouldContain($"There is no Redis to be used at {stopped.Endpoint}");
     }
 
     [Fact]
@@ -90,29 +90,32 @@ public sealed class MainJobTests(RedisServerFixture redis)
 
         job.Kill();
 
-        await Eventually.BecomesTrueAsync(() => !started.Any(Descendants.IsRunning), "all that the job had started was gone", TimeSpan.FromMinutes(1));
+        await Eventually.BecomesTrueAsync(() => !started.Any(Descendants.IsRunning), "all that the job had started was stopped", TimeSpan.FromMinutes(1));
 
         static bool IsServer(RunningProcess process) => !process.CommandLine.Contains("/bin/sh", StringComparison.Ordinal);
     }
 
-    private static void ShouldBeOnceEach(JsonElement result, string provider, int servers, int users, int requests)
+    private static void ShouldRegisterEachUserOnce(JsonElement result, string provider, int servers, int users, int requests)
     {
         result.EnumerateObject().Select(property => property.Name).ShouldBe(
-            ["provider", "servers", "users", "requests", "created", "conflicts", "alreadyRegistered", "unexpected", "usersStored", "pointsGranted", "locksLeft", "lostAnswers", "withoutLock"]);
+        [
+            "provider", "servers", "users", "requests", "created", "conflicts", "alreadyRegistered", "unexpected",
+            "usersStored", "pointsGranted", "locksLeft", "lostAnswers", "withoutLock",
+        ]);
         result.GetProperty("provider").GetString().ShouldBe(provider);
-        Number("servers").ShouldBe(servers);
-        Number("users").ShouldBe(users);
-        Number("requests").ShouldBe(requests);
-        Number("created").ShouldBe(users);
-        (Number("conflicts") + Number("alreadyRegistered")).ShouldBe(requests - users);
-        Number("unexpected").ShouldBe(0);
-        Number("usersStored").ShouldBe(users);
-        Number("pointsGranted").ShouldBe(100 * users);
-        Number("locksLeft").ShouldBe(0);
-        var lostAnswers = result.GetProperty("lostAnswers");
-        lostAnswers.GetProperty("clients").GetInt32().ShouldBe(Math.Min(users, 20));
-        lostAnswers.GetProperty("registered").GetInt32().ShouldBe(Math.Min(users, 20));
+        GetNumber("servers").ShouldBe(servers);
+        GetNumber("users").ShouldBe(users);
+        GetNumber("requests").ShouldBe(requests);
+        GetNumber("created").ShouldBe(users);
+        (GetNumber("conflicts") + GetNumber("alreadyRegistered")).ShouldBe(requests - users);
+        GetNumber("unexpected").ShouldBe(0);
+        GetNumber("usersStored").ShouldBe(users);
+        GetNumber("pointsGranted").ShouldBe(100 * users);
+        GetNumber("locksLeft").ShouldBe(0);
+        var lostResponses = result.GetProperty("lostAnswers");
+        lostResponses.GetProperty("clients").GetInt32().ShouldBe(Math.Min(users, 20));
+        lostResponses.GetProperty("registered").GetInt32().ShouldBe(Math.Min(users, 20));
 
-        int Number(string name) => result.GetProperty(name).GetInt32();
+        int GetNumber(string name) => result.GetProperty(name).GetInt32();
     }
 }

@@ -44,7 +44,8 @@ public sealed class EtcdTests(RedisServerFixture redis) : PatternTest(redis)
         await StoreA.RunAsync(async tx =>
         {
             tx.RequireHeld(mutex);
-            tx.Put("counter", await tx.GetAsync<int>("counter") + 1);
+            var counter = await tx.GetAsync<int>("counter");
+            tx.Put("counter", counter + 1);
         });
 
         (await StoreB.GetValueAsync<int>("counter")).ShouldBe(1);
@@ -67,5 +68,5 @@ public sealed class EtcdTests(RedisServerFixture redis) : PatternTest(redis)
         await Should.ThrowAsync<HistoryCompactedException>(async () => await StoreB.GetAsOfAsync<string>("leader", initial.ModifyRevision));
     }
 
-    private sealed record Limits(int Most, string[] Users);
+    private sealed record Limits(int Max, string[] Users);
 }

@@ -32,7 +32,8 @@ public sealed class NumberingTests(RedisServerFixture redis) : PatternTest(redis
     {
         async Task<string> AddAsync(IVersionedStore store, string customer) => await store.RunAsync(async tx =>
         {
-            var key = $"order:{(await tx.NextAsync("order")).First}";
+            var number = await tx.NextAsync("order");
+            var key = $"order:{number.First}";
             tx.Put(key, customer.Length > 0 ? customer : throw new InvalidDataException("An order needs a customer."));
             return key;
         });

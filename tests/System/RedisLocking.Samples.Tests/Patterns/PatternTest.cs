@@ -11,18 +11,18 @@ public abstract class PatternTest : IAsyncLifetime
     protected PatternTest(RedisServerFixture redis)
     {
         var prefix = $"pattern-{Guid.NewGuid():N}";
-        ILockProvider Locks() => Track(new RedisLockProvider(new RedisLockOptions
+        ILockProvider CreateLockProvider() => Track(new RedisLockProvider(new RedisLockOptions
         {
             ConnectionString = redis.Server.ConnectionString,
             KeyPrefix = prefix + "-locks",
             Deadlocks = { QuickVictim = true },
         }));
-        IVersionedStore Store() =>
+        IVersionedStore CreateStore() =>
             Track(new RedisVersionedStore(new RedisStoreOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix + "-store" }));
-        LocksA = Locks();
-        LocksB = Locks();
-        StoreA = Store();
-        StoreB = Store();
+        LocksA = CreateLockProvider();
+        LocksB = CreateLockProvider();
+        StoreA = CreateStore();
+        StoreB = CreateStore();
     }
 
     protected ILockProvider LocksA { get; }

@@ -11,7 +11,11 @@ public sealed class VersionPropertyTests(RedisServerFixture redis) : PatternTest
     {
         await StoreA.PutAsync("ann", new Person { Salary = 1 });
         var stale = (await StoreA.GetValueAsync<Person>("ann"))!;
-        await StoreB.RunAsync(async tx => tx.Put("ann", new Person { Salary = 7777, Version = (await tx.GetAsync<Person>("ann"))!.Version }));
+        await StoreB.RunAsync(async tx =>
+        {
+            var current = await tx.GetAsync<Person>("ann");
+            tx.Put("ann", new Person { Salary = 7777, Version = current!.Version });
+        });
 
         await Should.ThrowAsync<VersionConflictException>(() => StoreA.RunAsync(tx =>
         {

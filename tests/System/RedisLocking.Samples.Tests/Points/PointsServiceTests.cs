@@ -13,7 +13,7 @@ public sealed class PointsServiceTests(RedisServerFixture redis)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_grant_that_is_sent_twice_is_granted_once(bool onRedis)
+    public async Task Points_that_are_sent_twice_are_credited_once(bool onRedis)
     {
         await using var service = Start(onRedis);
         using var http = service.CreateClient();

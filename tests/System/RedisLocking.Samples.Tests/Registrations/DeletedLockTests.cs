@@ -40,7 +40,7 @@ public sealed class DeletedLockTests(RedisServerFixture redis)
     private async Task<(HttpStatusCode Late, HttpStatusCode Other, int Users)> RegisterOnBothAsync(bool useFence)
     {
         await using var a = Start(useFence, services => services.AddSingleton<IUserStore>(
-            provider => new LateStore(ActivatorUtilities.CreateInstance<RedisUserStore>(provider), _hasChecked, _mayStore.Task)));
+            provider => new PausingUserStore(ActivatorUtilities.CreateInstance<RedisUserStore>(provider), _hasChecked, _mayStore.Task)));
         await using var b = Start(useFence);
 
         var late = a.RegisterAsync("Ada");
@@ -63,7 +63,7 @@ public sealed class DeletedLockTests(RedisServerFixture redis)
         services);
 
     /// <summary>Signals that a registration is about to store its user, and waits for permission to continue.</summary>
-    private sealed class LateStore(IUserStore store, TaskCompletionSource hasChecked, Task mayStore) : IUserStore
+    private sealed class PausingUserStore(IUserStore store, TaskCompletionSource hasChecked, Task mayStore) : IUserStore
     {
         public Task<IReadOnlyList<User>> FindAsync(UserName name) => store.FindAsync(name);
 

@@ -58,12 +58,12 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
         await Eventually.BecomesTrueAsync(
             async () => await ReadAsync<bool>(
                 $"SELECT EXISTS (SELECT FROM pg_stat_activity WHERE application_name = '{name}' AND state = 'idle' AND query LIKE '%FROM users WHERE name%')"),
-            "the first server holds the lock and has looked");
+            "the first instance holds the lock and has checked for the user");
         a.Pause();
         HttpStatusCode other;
         try
         {
-            await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("EXISTS", Lock)).Number == 0, "its TTL has run out");
+            await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("EXISTS", Lock)).Number == 0, "the lock has expired");
             other = await RegisterAsync(b);
         }
         finally

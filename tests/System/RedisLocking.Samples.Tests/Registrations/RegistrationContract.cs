@@ -46,12 +46,12 @@ public abstract class RegistrationContract : IAsyncDisposable
     public async Task Registration_retried_with_the_same_key_gets_the_first_response()
     {
         using var first = await SendAsync("Ada");
-        using var again = await SendAsync("Ada");
+        using var retry = await SendAsync("Ada");
         using var other = await SendAsync("Grace");
 
         first.StatusCode.ShouldBe(HttpStatusCode.Created);
-        again.StatusCode.ShouldBe(HttpStatusCode.Created);
-        (await again.Content.ReadAsStringAsync()).ShouldBe(await first.Content.ReadAsStringAsync());
+        retry.StatusCode.ShouldBe(HttpStatusCode.Created);
+        (await retry.Content.ReadAsStringAsync()).ShouldBe(await first.Content.ReadAsStringAsync());
         other.StatusCode.ShouldBe(HttpStatusCode.UnprocessableEntity);
         (await Api.RowsAsync("ada")).ShouldHaveSingleItem();
 
@@ -136,7 +136,7 @@ public abstract class RegistrationContract : IAsyncDisposable
     [Fact]
     public async Task User_lookup_requires_a_name_and_returns_nothing_for_an_unknown_user()
     {
-        (await Api.RowsAsync("nobody")).ShouldBeEmpty();
+        (await Api.RowsAsync("unknown")).ShouldBeEmpty();
 
         using var nameless = await Api.Http.GetAsync("users");
         nameless.StatusCode.ShouldBe(HttpStatusCode.BadRequest);

@@ -10,7 +10,7 @@ namespace RedisLocking.Samples.Tests;
 public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, PostgresServerFixture postgres) : RegistrationContract
 {
     private readonly string _keySpace = $"registrations-{Guid.NewGuid():N}";
-    private string? _users;
+    private string? _usersConnectionString;
 
     [Fact]
     public async Task Two_servers_register_a_name_once()
@@ -31,10 +31,10 @@ public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, Postgr
         await using var connection = new NpgsqlConnection(database.ConnectionString);
         await connection.OpenAsync();
         await ExecuteAsync(connection, $"CREATE SCHEMA {schema}; SELECT pg_advisory_lock(4711)"); // Table creation waits for this lock.
-        var starting = ApiProcess.StartAsync<RegisterUser>(Settings($"{database.ConnectionString};Search Path={schema}"));
+        var starting = ApiProcess.StartAsync<RegisterUser>(CreateSettings($"{database.ConnectionString};Search Path={schema}"));
         await Eventually.BecomesTrueAsync(
             async () => await ExecuteAsync(connection, "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted") is 1L,
-            "the tables are waited for");
+            "table creation waits for the advisory lock");
 
         // Wait for twice the interval at which the API polls for unsent points.
         await Task.Delay(TimeSpan.FromSeconds(2));
@@ -60,9 +60,13 @@ public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, Postgr
         keys.Where(key => key?.EndsWith("}:answer", StringComparison.Ordinal) is not true).ShouldBe([$"{_keySpace}:locks:token"]);
     }
 
-    protected override RegistrationApi Start() => Start(_users ??= NewSchema());
+    protected override RegistrationApi Start()
+    {
+        _usersConnectionString ??= CreateSchema();
+        return Start(_usersConnectionString);
+    }
 
-    private string NewSchema()
+    private string CreateSchema()
     {
         var schema = $"t{Guid.NewGuid():N}";
         using var connection = new NpgsqlConnection(postgres.Server.ConnectionString);
@@ -72,9 +76,9 @@ public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, Postgr
         return $"{postgres.Server.ConnectionString};Search Path={schema}";
     }
 
-    private RegistrationApi Start(string users) => new(Settings(users));
+    private RegistrationApi Start(string users) => new(CreateSettings(users));
 
-    private Dictionary<string, string> Settings(string users) => new()
+    private Dictionary<string, string> CreateSettings(string users) => new()
     {
         ["ConnectionStrings:Redis"] = redis.Server.ConnectionString,
         ["ConnectionStrings:Users"] = users,

@@ -67,7 +67,7 @@ public sealed class RegistrationOutageTests
         await Eventually.BecomesTrueAsync(() => points.Granted.Contains($"/points/{user.Id}"), "the points were sent later");
     }
 
-    private static async Task ShouldBeUnavailableAsync(RegistrationApi api, string name = "anybody")
+    private static async Task ShouldBeUnavailableAsync(RegistrationApi api, string name = "ada")
     {
         using var response = await api.RegisterAsync(name);
         response.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);

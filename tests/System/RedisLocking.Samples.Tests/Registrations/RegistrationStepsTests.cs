@@ -112,7 +112,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
     [Fact]
     public async Task Points_failure_leaves_the_grant_unsent_and_the_registration_succeeds()
     {
-        _points.GrantAsync(Arg.Any<PointsGrant>()).ThrowsAsync(new HttpRequestException("no answer"));
+        _points.GrantAsync(Arg.Any<PointsGrant>()).ThrowsAsync(new HttpRequestException("no response"));
 
         (await RegisterAsync()).ShouldNotBeNull();
 

@@ -9,7 +9,7 @@ public sealed class UserNameTests
     [InlineData("E\u0301", "E\u0301", "\u00E9")]
     [InlineData("\u212B", "\u212B", "\u00E5")]
     [InlineData("ΑΘΗΝΑ", "ΑΘΗΝΑ", "αθηνα")]
-    public void TryParse_ValidName_ReturnsTheTypedAndNormalizedForms(string text, string typed, string normalized)
+    public void Valid_user_name_is_parsed_into_its_typed_and_normalized_forms(string text, string typed, string normalized)
     {
         UserName.TryParse(text, out var name).ShouldBeTrue();
 
@@ -21,13 +21,13 @@ public sealed class UserNameTests
     [InlineData("\U0001F642")]
     [InlineData("\uFB2C")]
     [InlineData(":")]
-    public void TryParse_TheLongestName_FitsIntoTheNameOfALock(string character)
+    public void User_name_of_the_maximum_length_fits_in_a_lock_name(string character)
     {
-        var longest = Enumerable.Range(1, UserName.MaxLength)
+        var maxLengthName = Enumerable.Range(1, UserName.MaxLength)
             .Select(length => UserName.TryParse(string.Concat(Enumerable.Repeat(character, length)), out var name) ? name : null)
             .OfType<UserName>()
             .Last();
 
-        Should.NotThrow(() => LockName.Format($"register:{longest.Normalized}"));
+        Should.NotThrow(() => LockName.Format($"register:{maxLengthName.Normalized}"));
     }
 }

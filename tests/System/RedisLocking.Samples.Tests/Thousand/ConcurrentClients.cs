@@ -33,7 +33,9 @@ internal sealed class ConcurrentClients(IReadOnlyList<ApiProcess> servers, int r
         var waited = Stopwatch.StartNew();
         while (waited.Elapsed < MaxDuration)
         {
-            if (await TryRegisterAsync(servers[Interlocked.Increment(ref _turn) % servers.Count], name) is { } finalResponse)
+            var turn = Interlocked.Increment(ref _turn);
+            var finalResponse = await TryRegisterAsync(servers[turn % servers.Count], name);
+            if (finalResponse is not null)
                 return finalResponse;
         }
 
@@ -46,16 +48,19 @@ internal sealed class ConcurrentClients(IReadOnlyList<ApiProcess> servers, int r
         {
             using var response = await server.Http.PostAsJsonAsync("users", new { userName = name });
             if (response.StatusCode == HttpStatusCode.Created)
-                return new FinalResponse(HttpStatusCode.Created, (await response.Content.ReadFromJsonAsync<RegistrationResponse>())!.Id);
+            {
+                var registration = await response.Content.ReadFromJsonAsync<RegistrationResponse>();
+                return new FinalResponse(HttpStatusCode.Created, registration!.Id);
+            }
 
             var problem = await response.ProblemTypeAsync();
             if (problem == Problems.AlreadyRegisteredType)
-                return new FinalResponse(HttpStatusCode.Conflict, null);
+                return new FinalResponse(HttpStatusCode.Conflict, UserId: null);
 
             if (problem is not (Problems.InProgressType or Problems.UnavailableType))
             {
                 UnexpectedResults.Enqueue(await response.Content.ReadAsStringAsync());
-                return new FinalResponse(response.StatusCode, null);
+                return new FinalResponse(response.StatusCode, UserId: null);
             }
 
             // Add jitter so that the retries don't collide again.

@@ -30,7 +30,8 @@ internal sealed class HeldLocks(RedisServer redis, string keySpace, TimeSpan ttl
                 var left = (await connection.SendAsync("PTTL", key!)).Number;
                 if (left != MissingKeyTtl)
                     left.ShouldBeInRange(0, (long)ttl.TotalMilliseconds, key);
-                if ((await connection.SendAsync("GET", key!)).Text is { } value && value.Contains(holder, StringComparison.Ordinal))
+                var reply = await connection.SendAsync("GET", key!);
+                if (reply.Text is { } value && value.Contains(holder, StringComparison.Ordinal))
                     found.Add($"{key} = {value}");
             }
         }

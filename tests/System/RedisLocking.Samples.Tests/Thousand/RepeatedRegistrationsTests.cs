@@ -27,11 +27,11 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
     public async Task Every_client_receives_its_own_ID_despite_dropped_connections_and_killed_instances()
     {
         await using var points = await ApiProcess.StartAsync<PointsTotal>(new Dictionary<string, string>());
-        await using var site = new UnreliableSite(Settings(points.Http.BaseAddress!));
+        await using var site = new UnreliableSite(CreateSettings(points.Http.BaseAddress!));
         await site.StartAsync();
         using var clients = new RetryingClients(site);
         using var stop = new CancellationTokenSource();
-        var cutting = site.DropConnectionsAsync(stop.Token);
+        var dropping = site.DropConnectionsAsync(stop.Token);
         var killing = site.KillAsync(TimeSpan.FromSeconds(5), stop.Token);
         var receivedIds = new Dictionary<string, Guid?>();
 
@@ -45,10 +45,11 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         }
 
         await stop.CancelAsync();
-        await Task.WhenAll(cutting, killing);
+        await Task.WhenAll(dropping, killing);
         clients.UnexpectedResults.ShouldBeEmpty();
         clients.Retries.ShouldBeGreaterThan(0);
-        (await _database.UsersAsync()).Select(row => (row.UserName, (Guid?)row.Id)).ShouldBe(receivedIds.Select(entry => (entry.Key, entry.Value)), ignoreOrder: true);
+        var users = await _database.UsersAsync();
+        users.Select(row => (row.UserName, (Guid?)row.Id)).ShouldBe(receivedIds.Select(entry => (entry.Key, entry.Value)), ignoreOrder: true);
         await Eventually.BecomesTrueAsync(async () => await _database.UnsentPointsAsync() == 0, "all points are sent", TimeSpan.FromMinutes(2));
         (await points.Http.GetFromJsonAsync<PointsTotal>("points")).ShouldBe(new PointsTotal(receivedIds.Count * 100));
     }
@@ -59,7 +60,7 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         // This listener accepts a connection and never responds, so the instance blocks between its commit and its response.
         using var silentPoints = new TcpListener(IPAddress.Loopback, 0);
         silentPoints.Start();
-        var settings = Settings(new Uri($"http://{silentPoints.LocalEndpoint}"));
+        var settings = CreateSettings(new Uri($"http://{silentPoints.LocalEndpoint}"));
         await using var first = await ApiProcess.StartAsync<RegisterUser>(settings);
         await using var second = await ApiProcess.StartAsync<RegisterUser>(settings);
         var lost = SendAsync(first);
@@ -70,16 +71,26 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
 
         HttpResponseMessage response = null!;
         await Eventually.BecomesTrueAsync(
-            async () => (response = await SendAsync(second)).StatusCode != HttpStatusCode.Conflict, "the lock of the killed instance has expired");
+            async () =>
+            {
+                response = await SendAsync(second);
+                return response.StatusCode != HttpStatusCode.Conflict;
+            },
+            "the lock of the killed instance has expired");
         response.StatusCode.ShouldBe(HttpStatusCode.Created);
         response.Headers.GetValues("Idempotent-Replayed").ShouldBe(["true"]);
-        (await response.Content.ReadFromJsonAsync<RegistrationResponse>())!.Id.ShouldBe((await _database.UsersAsync()).ShouldHaveSingleItem().Id);
+        var registration = await response.Content.ReadFromJsonAsync<RegistrationResponse>();
+        var users = await _database.UsersAsync();
+        registration!.Id.ShouldBe(users.ShouldHaveSingleItem().Id);
 
-        static Task<HttpResponseMessage> SendAsync(ApiProcess server) => server.Http.SendAsync(
-            new HttpRequestMessage(HttpMethod.Post, "users") { Headers = { { "Idempotency-Key", "a" } }, Content = JsonContent.Create(new { userName = "Ada" }) });
+        static Task<HttpResponseMessage> SendAsync(ApiProcess server) => server.Http.SendAsync(new HttpRequestMessage(HttpMethod.Post, "users")
+        {
+            Headers = { { "Idempotency-Key", "a" } },
+            Content = JsonContent.Create(new { userName = "Ada" }),
+        });
     }
 
-    private Dictionary<string, string> Settings(Uri points) => new()
+    private Dictionary<string, string> CreateSettings(Uri points) => new()
     {
         ["ConnectionStrings:Redis"] = redis.Server.ConnectionString,
         ["ConnectionStrings:Users"] = _database.GetConnectionString("any"),

@@ -44,8 +44,8 @@ internal sealed class RetryingClients(UnreliableSite site) : IDisposable
                     return (await response.Content.ReadFromJsonAsync<RegistrationResponse>())!.Id;
 
                 // Another attempt might still be running, or a killed instance might still hold the lock.
-                if (response.StatusCode == HttpStatusCode.ServiceUnavailable
-                    || (response.StatusCode == HttpStatusCode.Conflict && await response.ProblemTypeAsync() == Problems.InProgressType))
+                var problemType = response.StatusCode == HttpStatusCode.Conflict ? await response.ProblemTypeAsync() : null;
+                if (response.StatusCode == HttpStatusCode.ServiceUnavailable || problemType == Problems.InProgressType)
                 {
                     await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(100, 400)));
                     continue;

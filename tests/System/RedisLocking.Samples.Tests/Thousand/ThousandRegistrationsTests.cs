@@ -14,7 +14,9 @@ namespace RedisLocking.Samples.Tests;
 public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) : IAsyncLifetime
 {
     private const string KeySpace = "thousand";
-    private const int Names = 50, Half = Names / 2, RequestsPerName = 20;
+    private const int NameCount = 50;
+    private const int Half = NameCount / 2;
+    private const int RequestsPerName = 20;
 
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(2);
 
@@ -38,14 +40,15 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
         await using var b = await StartAsync("b", redis, points);
         var locks = new HeldLocks(redis, KeySpace, Ttl);
         var clients = new ConcurrentClients([a, b], RequestsPerName);
-        string[] names = [.. Enumerable.Range(1, Names).Select(number => $"User {number}")];
+        string[] names = [.. Enumerable.Range(1, NameCount).Select(number => $"User {number}")];
 
         var firstHalf = await clients.RegisterAsync(names[..Half]);
         Task<IReadOnlyList<FinalResponse>> secondHalf;
         await using (await _database.BlockWritesAsync())
         {
             secondHalf = clients.RegisterAsync(names[Half..]);
-            var busier = await _database.WaitForBlockedWritesAsync(Half) == "a" ? a : b;
+            var busierName = await _database.WaitForBlockedWritesAsync(Half);
+            var busier = busierName == "a" ? a : b;
             (await locks.HeldByAsync(busier)).ShouldNotBeEmpty();
             if (serverIsKilled)
                 await busier.KillAsync();
@@ -57,9 +60,17 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
                 async () =>
                 {
                     clients.UnexpectedResults.ShouldBeEmpty();
-                    return (!serverIsKilled || (await locks.HeldByAsync(busier)).Count == 0) && (await locks.AllAsync()).Count == Half;
+                    if (serverIsKilled)
+                    {
+                        var heldByKilled = await locks.HeldByAsync(busier);
+                        if (heldByKilled.Count > 0)
+                            return false;
+                    }
+
+                    var held = await locks.AllAsync();
+                    return held.Count == Half;
                 },
-                "every name is locked by a server that runs",
+                "every name is locked by a running instance",
                 TimeSpan.FromMinutes(2));
         }
 
@@ -68,7 +79,7 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
         (await locks.AllAsync()).ShouldBeEmpty();
         await ShouldBeRegisteredOnceAsync(names, responses, points);
         if (!serverIsKilled && !redisIsRestarted)
-            responses.Count(response => response.Status == HttpStatusCode.Created).ShouldBe(Names);
+            responses.Count(response => response.Status == HttpStatusCode.Created).ShouldBe(NameCount);
     }
 
     private async Task ShouldBeRegisteredOnceAsync(string[] names, FinalResponse[] responses, ApiProcess points)
@@ -77,7 +88,7 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
         rows.Select(row => row.UserName).ShouldBe(names, ignoreOrder: true);
 
         // A killed instance doesn't respond for the users that it stored, so there can be fewer 201 responses than users.
-        responses.Length.ShouldBe(Names * RequestsPerName);
+        responses.Length.ShouldBe(NameCount * RequestsPerName);
         responses.ShouldAllBe(response => response.Status == HttpStatusCode.Created || response.Status == HttpStatusCode.Conflict);
         var registered = responses.Select(response => response.UserId).OfType<Guid>().ToArray();
         registered.ShouldBeUnique();
@@ -86,7 +97,7 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
         await Eventually.BecomesTrueAsync(async () => await _database.UnsentPointsAsync() == 0, "all points are sent", TimeSpan.FromMinutes(2));
         foreach (var row in rows)
             (await points.Http.GetFromJsonAsync<PointsBalance>($"points/{row.Id}")).ShouldBe(new PointsBalance(row.Id, 100));
-        (await points.Http.GetFromJsonAsync<PointsTotal>("points")).ShouldBe(new PointsTotal(Names * 100));
+        (await points.Http.GetFromJsonAsync<PointsTotal>("points")).ShouldBe(new PointsTotal(NameCount * 100));
     }
 
     private Task<ApiProcess> StartAsync(string name, RedisServer redis, ApiProcess points) => ApiProcess.StartAsync<RegisterUser>(new Dictionary<string, string>

@@ -19,7 +19,11 @@ internal sealed class UnreliableSite(IReadOnlyDictionary<string, string> setting
     }
 
     /// <summary>Returns the address of the next instance in round-robin order.</summary>
-    public Uri NextServer() => new($"http://{_servers[(uint)Interlocked.Increment(ref _turn) % _servers.Length].Connections.Endpoint}");
+    public Uri NextServer()
+    {
+        var turn = (uint)Interlocked.Increment(ref _turn);
+        return new Uri($"http://{_servers[turn % _servers.Length].Connections.Endpoint}");
+    }
 
     /// <summary>Drops connections until the token is canceled.</summary>
     public async Task DropConnectionsAsync(CancellationToken cancellationToken)
@@ -37,7 +41,8 @@ internal sealed class UnreliableSite(IReadOnlyDictionary<string, string> setting
         using var timer = new PeriodicTimer(interval);
         while (!cancellationToken.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None))
         {
-            var index = Killed++ % _servers.Length;
+            var index = Killed % _servers.Length;
+            Killed++;
             var old = _servers[index];
             await old.Server.KillAsync();
             _servers[index] = await StartServerAsync();

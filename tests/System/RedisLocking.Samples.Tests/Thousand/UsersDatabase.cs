@@ -27,20 +27,24 @@ internal sealed class UsersDatabase : IAsyncDisposable
     {
         var connection = await _database.OpenConnectionAsync();
         await connection.BeginTransactionAsync();
-        await using var hold = new NpgsqlCommand("LOCK TABLE users IN EXCLUSIVE MODE", connection);
-        await hold.ExecuteNonQueryAsync();
+        await using var lockTable = new NpgsqlCommand("LOCK TABLE users IN EXCLUSIVE MODE", connection);
+        await lockTable.ExecuteNonQueryAsync();
         return connection; // Disposing the connection rolls back the transaction.
     }
 
     /// <summary>Waits until the specified number of writes are blocked, and returns the name of the instance with the most.</summary>
     public async Task<string> WaitForBlockedWritesAsync(int count)
     {
-        IReadOnlyList<(string Server, long Stores)> waiting = [];
+        IReadOnlyList<(string Server, long Writes)> waiting = [];
         await Eventually.BecomesTrueAsync(
-            async () => (waiting = await WaitingAsync()).Sum(server => server.Stores) >= count,
+            async () =>
+            {
+                waiting = await CountBlockedWritesAsync();
+                return waiting.Sum(server => server.Writes) >= count;
+            },
             $"{count} registrations are about to store",
             TimeSpan.FromMinutes(2));
-        return waiting.MaxBy(server => server.Stores).Server[$"{_schema}-".Length..];
+        return waiting.MaxBy(server => server.Writes).Server[$"{_schema}-".Length..];
     }
 
     public Task<IReadOnlyList<(Guid Id, string UserName)>> UsersAsync() =>
@@ -50,7 +54,7 @@ internal sealed class UsersDatabase : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _database.DisposeAsync();
 
-    private Task<IReadOnlyList<(string Server, long Stores)>> WaitingAsync() => ReadAsync(
+    private Task<IReadOnlyList<(string Server, long Writes)>> CountBlockedWritesAsync() => ReadAsync(
         $"SELECT application_name, count(*) FROM pg_stat_activity WHERE application_name LIKE '{_schema}-%' AND wait_event = 'relation' GROUP BY 1",
         row => (row.GetString(0), row.GetInt64(1)));
 

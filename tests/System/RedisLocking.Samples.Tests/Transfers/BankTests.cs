@@ -18,7 +18,7 @@ public sealed class BankTests
         {
             var store = new InMemoryVersionedStore();
             var bank = await OpenAsync(store);
-            completed = await TryAsync(() => new Bank(new KilledAfter(store, killedAfter)).SendAsync("a", "b", 30));
+            completed = await TryAsync(() => new Bank(new CrashingStore(store, killedAfter)).SendAsync("a", "b", 30));
 
             (await bank.ReadAsync(Accounts)).Total.ShouldBe(200);
             await Task.WhenAll(bank.FinishAsync("a"), new Bank(store).FinishAsync("a"));
@@ -99,16 +99,20 @@ public sealed class BankTests
         }
     }
 
-    private sealed class KilledAfter(IVersionedStore store, int calls) : IVersionedStore
+    private sealed class CrashingStore(IVersionedStore store, int calls) : IVersionedStore
     {
-        private int _left = calls;
+        private int _remainingCalls = calls;
 
         public JsonSerializerOptions SerializerOptions => store.SerializerOptions;
 
         public TimeProvider TimeProvider => store.TimeProvider;
 
-        public ValueTask<TransactionReply> ExecuteAsync(TransactionRequest request, CancellationToken cancellationToken = default) =>
-            _left-- > 0 ? store.ExecuteAsync(request, cancellationToken) : throw new OperationCanceledException("The process is dead.");
+        public ValueTask<TransactionReply> ExecuteAsync(TransactionRequest request, CancellationToken cancellationToken = default)
+        {
+            var isAlive = _remainingCalls > 0;
+            _remainingCalls--;
+            return isAlive ? store.ExecuteAsync(request, cancellationToken) : throw new OperationCanceledException("The process is dead.");
+        }
 
         public ISequence Sequence(string name, SequenceOptions? options = null) => store.Sequence(name, options);
     }
