@@ -25,6 +25,8 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     [InlineData("src/RedisLocking.Core/Attributes/SetUp/TestHost.cs", "Tests Testing.Tests", "models")]
     [InlineData("src/RedisLocking.Abstractions/Optimistic/Example.cs", "Optimistic.Tests Server.Tests AspNetCore.Tests Fencing.Tests", "Tests FaultTests")]
     [InlineData(FencingFile, "Fencing.Tests ExactlyOnce.Tests databases:mongodb Repository.Tests:quick", "AspNetCore.Tests Server.Tests MongoDB.Tests")]
+    [InlineData("src/RedisLocking.Fencing/Sql/SqlFence.cs", "EntityFrameworkCore.Tests", "databases:mysql Samples.Tests")]
+    [InlineData("src/RedisLocking.Fencing/Sql/MySql/Example.cs", "Fencing.Tests databases:mysql", "Server.Tests")]
     [InlineData("src/RedisLocking.Cli/Example.cs", "Cli.Tests Server.Tests native clients", "Tests AspNetCore.Tests pods")]
     [InlineData("charts/redis-locking/values.yaml", "Chart.Tests kubernetes pods", "Tests native")]
     [InlineData("tests/System/model/example.pml", "models", "Server.Tests")]
@@ -87,7 +89,7 @@ public sealed class ChangedCommandTests : IAsyncLifetime
 
         var targets = await _repository.SelectAsync(arguments: "");
 
-        targets.ShouldContain("databases:mysql");
+        targets.ShouldContain("databases:mongodb");
         targets.ShouldNotContain("Optimistic.Tests");
     }
 
@@ -101,7 +103,7 @@ public sealed class ChangedCommandTests : IAsyncLifetime
         var targets = await _repository.SelectAsync();
 
         targets.ShouldContain("Optimistic.Tests");
-        targets.ShouldContain("databases:mysql");
+        targets.ShouldContain("databases:mongodb");
     }
 
     [Fact]
