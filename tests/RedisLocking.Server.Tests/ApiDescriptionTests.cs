@@ -74,18 +74,22 @@ public sealed class ApiDescriptionTests
             .ToList();
         operations.Where(operation => !operation.Value.TryGetProperty("operationId", out _)).Select(operation => operation.Name).ShouldBeEmpty();
         operations.Select(operation => operation.Value.GetProperty("operationId").GetString()).ShouldBeUnique();
-        operations.SelectMany(
-            operation => operation.Value.TryGetProperty("parameters", out var all)
-                ? all.EnumerateArray().Where(parameter => !parameter.TryGetProperty("description", out _)).Select(parameter => $"{operation.Name}: {parameter}")
-                : [])
-            .ShouldBeEmpty();
-        operations.SelectMany(operation => operation.Value.GetProperty("responses").EnumerateObject())
-            .Where(
-                response => response.Name is "429" or "503"
-                    && response.Value.TryGetProperty("content", out var content)
-                    && content.TryGetProperty("application/problem+json", out _)
-                    && !response.Value.GetProperty("headers").TryGetProperty("Retry-After", out _))
-            .ShouldBeEmpty();
+        var undescribedParameters =
+            from operation in operations
+            where operation.Value.TryGetProperty("parameters", out _)
+            from parameter in operation.Value.GetProperty("parameters").EnumerateArray()
+            where !parameter.TryGetProperty("description", out _)
+            select $"{operation.Name}: {parameter}";
+        undescribedParameters.ShouldBeEmpty();
+
+        var responsesWithoutRetryAfter =
+            from operation in operations
+            from response in operation.Value.GetProperty("responses").EnumerateObject()
+            where response.Name is "429" or "503"
+            where response.Value.TryGetProperty("content", out var content) && content.TryGetProperty("application/problem+json", out _)
+            where !response.Value.GetProperty("headers").TryGetProperty("Retry-After", out _)
+            select response;
+        responsesWithoutRetryAfter.ShouldBeEmpty();
         document.GetProperty("paths")
             .GetProperty("/v1/kv/{key}").GetProperty("get").GetProperty("responses").GetProperty("200").GetProperty("headers")
             .TryGetProperty("ETag", out _)

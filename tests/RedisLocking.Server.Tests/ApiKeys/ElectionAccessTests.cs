@@ -17,7 +17,8 @@ public sealed class ElectionAccessTests
     [InlineData("read", HttpStatusCode.Forbidden, HttpStatusCode.Forbidden, HttpStatusCode.OK)]
     [InlineData("lock", HttpStatusCode.Created, HttpStatusCode.NoContent, HttpStatusCode.Forbidden)]
     [InlineData("admin", HttpStatusCode.Created, HttpStatusCode.NoContent, HttpStatusCode.OK)]
-    public async Task Key_allows_only_the_election_operations_in_its_scope(string? scope, HttpStatusCode campaignStatus, HttpStatusCode proclaimStatus, HttpStatusCode readStatus)
+    public async Task Key_allows_only_the_election_operations_in_its_scope(
+        string? scope, HttpStatusCode campaignStatus, HttpStatusCode proclaimStatus, HttpStatusCode readStatus)
     {
         await using var service = await StartAsync();
         using var admin = service.Http.With(GetKey("admin"));
@@ -28,9 +29,15 @@ public sealed class ElectionAccessTests
         (await client.PutAsync(elected.Lease + "/value", new { value = "b" })).Status.ShouldBe(proclaimStatus);
         (await client.GetAsync("/v1/elections/billing")).Status.ShouldBe(readStatus);
         if (readStatus == HttpStatusCode.OK)
-            await (await client.ObserveAsync("billing")).DisposeAsync();
+        {
+            var stream = await client.ObserveAsync("billing");
+            await stream.DisposeAsync();
+        }
         else
-            (await client.GetAsync("/v1/elections/billing", ("Accept", "text/event-stream"))).Status.ShouldBe(readStatus);
+        {
+            var response = await client.GetAsync("/v1/elections/billing", ("Accept", "text/event-stream"));
+            response.Status.ShouldBe(readStatus);
+        }
     }
 
     [Fact]
@@ -56,7 +63,8 @@ public sealed class ElectionAccessTests
 
     private static Task<TestService> StartAsync() => TestService.StartAsync("Production",
     [
-        .. Keys.SelectMany((entry, index) => Settings(entry.Scope, entry.Key, entry.Scope, index)), .. Settings("orders", Orders, "lock", Keys.Length),
+        .. Keys.SelectMany((entry, index) => Settings(entry.Scope, entry.Key, entry.Scope, index)),
+        .. Settings("orders", Orders, "lock", Keys.Length),
         $"Service:ApiKeys:{Keys.Length}:Scopes:1=read", $"Service:ApiKeys:{Keys.Length}:Prefixes:0=order:",
     ]);
 

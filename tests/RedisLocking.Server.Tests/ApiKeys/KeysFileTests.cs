@@ -5,27 +5,29 @@ using RedisLocking.Server.Tests.Hosting;
 
 namespace RedisLocking.Server.Tests.ApiKeys;
 
-/// <summary>The file of API keys, as people, editors and other programs write it.</summary>
+/// <summary>Tests how the API keys file is parsed, validated and reloaded.</summary>
 [Tier.Unit]
 public sealed class KeysFileTests
 {
-    private static readonly string Right = $$"""{"ApiKeys":[{"Name":"one","Hash":"sha256:{{new string('0', 64)}}","Scopes":["lock"],"Prefixes":["müller:"]}]}""";
+    private static readonly string Right =
+        $$"""{"ApiKeys":[{"Name":"one","Hash":"sha256:{{new string('0', 64)}}","Scopes":["lock"],"Prefixes":["müller:"]}]}""";
 
     public static TheoryData<string> Encodings => ["utf-8", "utf-16", "utf-16BE", "utf-32"];
 
     [Theory]
     [MemberData(nameof(Encodings))]
-    public void A_file_with_a_byte_order_mark_is_read(string encoding) => Read(Right, Encoding.GetEncoding(encoding)).Keys.ShouldHaveSingleItem().Prefixes.ShouldBe(["müller:"]);
+    public void Keys_file_with_a_byte_order_mark_is_read(string encoding) =>
+        Read(Right, Encoding.GetEncoding(encoding)).Keys.ShouldHaveSingleItem().Prefixes.ShouldBe(["müller:"]);
 
     [Fact]
     public void Keys_file_in_Windows_1252_is_rejected() =>
         Read(Right, Encoding.Latin1).Error.ShouldBe("The file is not UTF-8 at line 1. Save it as UTF-8 instead of ANSI or Windows-1252.");
 
     [Fact]
-    public void Comments_trailing_commas_and_other_letter_case_are_read() =>
+    public void Keys_file_allows_comments_trailing_commas_and_any_letter_case() =>
         KeysFile.Parse($$"""
             {
-              // of the shop
+              // The shop's keys
               "apikeys": [ { "NAME": "one", "hash": "sha256:{{new string('0', 64)}}", "scopes": ["lock",], }, ],
             }
             """.ReplaceLineEndings("\r\n")).Keys.ShouldHaveSingleItem().Name.ShouldBe("one");
@@ -46,17 +48,21 @@ public sealed class KeysFileTests
     [InlineData("", "The file is not valid JSON at line 1, character 1: it ends too early.")]
     [InlineData("{\n  \"ApiKeys\": [}", "The file is not valid JSON at line 2, character 15: '}' is not expected there.")]
     [InlineData("{'ApiKeys': []}", "strings and names need straight double quotes")]
-    public void Invalid_keys_file_is_rejected_with_a_specific_error(string text, string expected) => KeysFile.Parse(text).Error.ShouldNotBeNull().ShouldContain(expected);
+    public void Invalid_keys_file_is_rejected_with_a_specific_error(string text, string expected) =>
+        KeysFile.Parse(text).Error.ShouldNotBeNull().ShouldContain(expected);
 
     [Fact]
     public async Task Invalid_keys_file_is_ignored_and_reported_to_administrators()
     {
-        var (locker, admin) = (NewApiKey.Create(), NewApiKey.Create());
+        var locker = NewApiKey.Create();
+        var admin = NewApiKey.Create();
         var file = Path.GetTempFileName();
         try
         {
             await File.WriteAllTextAsync(file, Keys(locker.Hash, ",\"Prefixes\":[\"order:\"]"));
-            await using var service = await TestService.StartAsync("Production", [$"Service:ApiKeysFile={file}", "Service:ApiKeys:0:Name=admin", $"Service:ApiKeys:0:Hash={admin.Hash}", "Service:ApiKeys:0:Scopes:0=admin"]);
+            await using var service = await TestService.StartAsync(
+                "Production",
+                [$"Service:ApiKeysFile={file}", "Service:ApiKeys:0:Name=admin", $"Service:ApiKeys:0:Hash={admin.Hash}", "Service:ApiKeys:0:Scopes:0=admin"]);
             var ring = service.Services.GetRequiredService<ApiKeyRing>();
             using var one = service.Http.With(locker.Key);
             using var operatorOfAll = service.Http.With(admin.Key);
@@ -93,7 +99,8 @@ public sealed class KeysFileTests
         ApiKey.FindWarnings(file.Keys).ShouldHaveSingleItem().ShouldContain(expected);
     }
 
-    private static string Keys(string hash, string more) => $$"""{"ApiKeys":[{"Name":"one","Hash":"{{hash}}","Scopes":["lock"]{{more}}}]}""";
+    private static string Keys(string hash, string more) =>
+        $$"""{"ApiKeys":[{"Name":"one","Hash":"{{hash}}","Scopes":["lock"]{{more}}}]}""";
 
     private static KeysFile Read(string text, Encoding encoding)
     {

@@ -209,9 +209,12 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
 
         foreach (var (response, expectedDetail) in new[]
                  {
-                     (await service.Http.PutAsync("/v1/kv/a", 1, IsNew, ("RedisLocking-Lease", lease), ("RedisLocking-Lease", lease)), "RedisLocking-Lease only once"),
-                     (await service.Http.PutAsync("/v1/kv/a", 1, IsNew, ("RedisLocking-Lease", "x")), "The header RedisLocking-Lease must be the handle"),
-                     (await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "put", key = "a", value = 1, lease = "x" } } }), "then[0]: lease must be the handle"),
+                     (await service.Http.PutAsync("/v1/kv/a", 1, IsNew, ("RedisLocking-Lease", lease), ("RedisLocking-Lease", lease)),
+                         "RedisLocking-Lease only once"),
+                     (await service.Http.PutAsync("/v1/kv/a", 1, IsNew, ("RedisLocking-Lease", "x")),
+                         "The header RedisLocking-Lease must be the handle"),
+                     (await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "put", key = "a", value = 1, lease = "x" } } }),
+                         "then[0]: lease must be the handle"),
                  })
         {
             response.Status.ShouldBe(HttpStatusCode.BadRequest);

@@ -14,7 +14,8 @@ public sealed class SharedWatchTests
     [Fact]
     public async Task Many_streams_read_each_change_from_Redis_once()
     {
-        const int streams = 20, changes = 10;
+        const int streams = 20;
+        const int changes = 10;
         await using var redis = await RedisServer.StartAsync();
         await using var service = await StartAsync(redis);
         var listeners = new List<EventStream>();

@@ -33,7 +33,7 @@ public sealed class ClientTools
     {
         using var folder = new WorkFolder();
         var installation = await folder.RunAsync("bash", [Path.Combine(RepositoryRoot.Path, "tests/RedisLocking.Server.Tests/Clients/Tools/install.sh")]);
-        installation.ShouldSucceed("The generators of clients could not be installed.");
+        installation.ShouldSucceed("The client generators could not be installed.");
         return installation.Output.TrimEnd().Split('\n')[^1];
     }
 }

@@ -5,6 +5,7 @@ namespace RedisLocking.Server.Tests.Clients;
 /// <summary>Reads the example programs from docs/service/clients.md.</summary>
 internal static class DocumentedClient
 {
+    /// <summary>Returns the first code block of a language in a section.</summary>
     /// <param name="heading">The section.</param>
     /// <param name="language">The language of the fenced code block.</param>
     public static string Read(string heading, string language)

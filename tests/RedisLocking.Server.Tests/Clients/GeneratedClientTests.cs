@@ -34,7 +34,8 @@ public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture r
         var generator = Path.Combine(await tools.ModulesAsync(), "openapi-typescript", "bin", "cli.js");
         (await folder.RunAsync("node", [generator, "openapi.json", "--output", "locks.d.ts"])).ShouldSucceed();
 
-        var run = await folder.RunAsync("node", [await tools.CompileTypeScriptAsync(folder, DocumentedClient.Read("Generated clients", "ts"))], service.Address);
+        var script = await tools.CompileTypeScriptAsync(folder, DocumentedClient.Read("Generated clients", "ts"));
+        var run = await folder.RunAsync("node", [script], service.Address);
 
         await ShouldHaveHeldAsync(service, run);
     }
@@ -49,7 +50,7 @@ public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture r
             await tools.KiotaAsync(),
             ["generate", "--language", "CSharp", "--openapi", "openapi.json", "--class-name", "LockClient", "--namespace-name", "Locks", "--output", "Locks"]);
         generation.ShouldSucceed();
-        generation.Output.ShouldNotContain("Could not create", customMessage: "Kiota left something out.");
+        generation.Output.ShouldNotContain("Could not create", customMessage: "Kiota skipped part of the document.");
         folder.Write("Client.csproj", KiotaProject);
         folder.Write("Program.cs", RepositoryRoot.Read("tests/RedisLocking.Server.Tests/Clients/KiotaProgram.cs"));
         (await folder.RunAsync("dotnet", ["build", "--nologo", "--output", "built"])).ShouldSucceed();

@@ -1,4 +1,4 @@
-// Not built with the tests, but with the client that Kiota generates (GeneratedClientTests).
+// This file isn't part of the test assembly. GeneratedClientTests compiles it together with the client that Kiota generates.
 #region client-kiota
 using Locks;
 using Locks.Models;

@@ -45,11 +45,12 @@ public sealed partial class ContrastTests
     }
 
     [Fact]
-    public void Contrast_BlackOnWhite_Is21() => Contrast("#000000", "#ffffff").ShouldBe(21, 0.001);
+    public void Contrast_of_black_on_white_is_21() => Contrast("#000000", "#ffffff").ShouldBe(21, 0.001);
 
     private static IEnumerable<(string Color, string Background, double MinContrast)> CreateCases(Dictionary<string, string[]> pairs, double minContrast) =>
         pairs.SelectMany(pair => pair.Value.Select(background => (pair.Key, background, minContrast)));
 
+    // The formulas and constants in this method and the next are the WCAG definitions of contrast ratio and relative luminance.
     private static double Contrast(string first, string second)
     {
         var low = Math.Min(Luminance(first), Luminance(second));
@@ -71,7 +72,8 @@ public sealed partial class ContrastTests
     private static Dictionary<string, (string Light, string Dark)> ReadColors()
     {
         var sheet = Encoding.UTF8.GetString(DashboardAsset.ReadAll().Single(asset => asset.Name == "colors.css").Content.Span);
-        return Declaration().Matches(sheet).ToDictionary(match => match.Groups["name"].Value, match => (match.Groups["light"].Value, match.Groups["dark"].Value));
+        return Declaration().Matches(sheet)
+            .ToDictionary(match => match.Groups["name"].Value, match => (match.Groups["light"].Value, match.Groups["dark"].Value));
     }
 
     [GeneratedRegex("--(?<name>[a-z-]+): light-dark\\((?<light>#[0-9a-f]{6}), (?<dark>#[0-9a-f]{6})\\)", RegexOptions.ExplicitCapture)]

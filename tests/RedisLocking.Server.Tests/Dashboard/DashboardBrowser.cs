@@ -20,7 +20,8 @@ public sealed class DashboardBrowser : IAsyncDisposable
         options ??= new();
         options.BaseURL = service.Address.ToString();
         options.ReducedMotion ??= ReducedMotion.Reduce;
-        await using var context = await (await _started.Value).Browser.NewContextAsync(options);
+        var chromium = await _started.Value;
+        await using var context = await chromium.Browser.NewContextAsync(options);
         context.SetDefaultTimeout(TimeoutMilliseconds);
         var page = new DashboardPage(await context.NewPageAsync());
         await page.OpenAsync(address);

@@ -65,7 +65,7 @@ public sealed partial class DashboardEndpointTests : IAsyncLifetime
         second.Headers.ETag.ShouldBe(first.Headers.ETag);
 
         using var other = new HttpRequestMessage(HttpMethod.Get, path);
-        other.Headers.IfNoneMatch.Add(new EntityTagHeaderValue("\"of yesterday\""));
+        other.Headers.IfNoneMatch.Add(new EntityTagHeaderValue("\"outdated\""));
         using var third = await _anonymous.SendAsync(other);
         third.StatusCode.ShouldBe(HttpStatusCode.OK);
         third.Content.Headers.ContentType!.MediaType.ShouldBe(type);

@@ -11,7 +11,7 @@ internal sealed class DashboardPage
     public DashboardPage(IPage page)
     {
         Page = page;
-        page.PageError += (_, error) => _errors.Enqueue($"not caught: {error}");
+        page.PageError += (_, error) => _errors.Enqueue($"uncaught error: {error}");
         page.Dialog += (_, dialog) => _errors.Enqueue($"a script opened a dialog: {dialog.Message}");
         page.Console += (_, message) => OnConsoleMessage(message);
     }

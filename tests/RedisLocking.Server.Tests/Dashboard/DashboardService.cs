@@ -10,9 +10,9 @@ namespace RedisLocking.Server.Tests.Dashboard;
 /// <summary>Hosts a lock service for the dashboard tests, with helpers that acquire and release locks over HTTP.</summary>
 internal sealed class DashboardService : IAsyncDisposable
 {
-    public const string AdminKey = "the-key-of-the-administrators";
-    public const string ReadKey = "the-key-of-those-who-look-on";
-    public const string LockKey = "the-key-of-a-job";
+    public const string AdminKey = "test-admin-key";
+    public const string ReadKey = "test-read-key";
+    public const string LockKey = "test-lock-key";
 
     private static readonly string[] Keys =
     [

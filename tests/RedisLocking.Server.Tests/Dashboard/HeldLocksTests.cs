@@ -12,10 +12,10 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     public async Task Lock_list_updates_live_when_a_lock_is_acquired_and_released()
     {
         await using var service = await DashboardService.StartOpenAsync();
-        await service.AcquireAsync("order:1", owner: "there before");
+        await service.AcquireAsync("order:1", owner: "existing-holder");
         await browser.VisitAsync(service, async page =>
         {
-            await Expect(page.Row("order:1")).ToContainTextAsync("there before");
+            await Expect(page.Row("order:1")).ToContainTextAsync("existing-holder");
             await page.WaitUntilLiveAsync();
 
             var lease = await service.AcquireAsync("order:2", owner: "job-7");
@@ -28,7 +28,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task A_released_lock_in_its_minimum_hold_is_marked()
+    public async Task Lock_list_marks_a_released_lock_during_its_minimum_hold()
     {
         await using var service = await DashboardService.StartOpenAsync();
         var lease = await service.AcquireAsync("report", owner: "released-by-name", minHold: "10m");
@@ -126,7 +126,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     }
 
     [Fact]
-    public async Task A_lock_is_found_by_any_part_of_its_name_and_by_its_holder()
+    public async Task Search_finds_a_lock_by_any_part_of_its_name_or_by_its_holder()
     {
         await using var service = await DashboardService.StartOpenAsync();
         await service.AcquireAsync("Order:0199", owner: "Ann");

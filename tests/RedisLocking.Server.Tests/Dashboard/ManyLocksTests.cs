@@ -66,7 +66,10 @@ public sealed class ManyLocksTests(DashboardBrowser browser) : DedicatedRedisTes
     {
         HttpStatusCode status;
         do
-            status = (await _service.Http.PostAsync($"/v1/locks/{name}", new { wait = "30s", ttl = "100ms" })).Status;
+        {
+            var response = await _service.Http.PostAsync($"/v1/locks/{name}", new { wait = "30s", ttl = "100ms" });
+            status = response.Status;
+        }
         while (status == HttpStatusCode.Conflict);
     }
 }

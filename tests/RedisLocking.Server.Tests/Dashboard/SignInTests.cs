@@ -15,7 +15,7 @@ public sealed class SignInTests(DashboardBrowser browser)
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Heading).ToHaveTextAsync("Sign in");
-            await page.SignInAsync("a key that nobody has");
+            await page.SignInAsync("a key with spaces");
             await Expect(page.Page.GetByRole(AriaRole.Alert)).ToHaveTextAsync("The API key is not valid.");
             await page.SignInAsync("no-such-key");
             await Expect(page.Page.GetByRole(AriaRole.Alert)).ToHaveTextAsync("The API key is not valid.");

@@ -8,6 +8,10 @@ namespace RedisLocking.Server.Tests.Diagnostics;
 [Tier.Unit]
 public sealed class ThrottledLoggerTests
 {
+    private const int CleanupRetryingEventId = 20;
+    private const int CleanupDoneEventId = 21;
+    private const int SummaryEventId = 26;
+
     [Fact]
     public async Task Messages_over_the_limit_are_replaced_by_one_summary_for_each_event_and_interval()
     {
@@ -19,14 +23,14 @@ public sealed class ThrottledLoggerTests
             logger.CleanupRetrying("The removal");
         logger.CleanupDone("The removal");
 
-        log.CountEvent(20).ShouldBe(ThrottledLogger.MaxMessages);
-        log.CountEvent(21).ShouldBe(1);
+        log.CountEvent(CleanupRetryingEventId).ShouldBe(ThrottledLogger.MaxMessages);
+        log.CountEvent(CleanupDoneEventId).ShouldBe(1);
 
         time.Advance(ThrottledLogger.Interval);
         await Eventually.BecomesTrueAsync(() => log.Count("50 more messages with event ID 20") == 1, "the summary is logged");
         logger.CleanupRetrying("The removal");
 
-        log.CountEvent(20).ShouldBe(ThrottledLogger.MaxMessages + 1);
-        log.CountEvent(26).ShouldBe(1);
+        log.CountEvent(CleanupRetryingEventId).ShouldBe(ThrottledLogger.MaxMessages + 1);
+        log.CountEvent(SummaryEventId).ShouldBe(1);
     }
 }

@@ -128,7 +128,8 @@ public sealed class CampaignTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(redis.Server);
         await service.Http.PostAsync("/v1/elections/billing", new { value = "first" });
         using var disconnect = new CancellationTokenSource();
-        var waiting = service.Http.SendAsync(HttpMethod.Post, "/v1/elections/billing", new { value = "second", wait = "50s" }, cancellationToken: disconnect.Token);
+        var waiting = service.Http.SendAsync(
+            HttpMethod.Post, "/v1/elections/billing", new { value = "second", wait = "50s" }, cancellationToken: disconnect.Token);
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/billing"))["waiters"] == "1", "the second candidate waits");
 
         await disconnect.CancelAsync();

@@ -24,9 +24,9 @@ public sealed class ObservingTests(RedisServerFixture redis)
         data.GetProperty("since").GetDateTimeOffset().ShouldBeGreaterThan(DateTimeOffset.UnixEpoch);
 
         await service.Http.PutAsync(first.Lease + "/value", new { value = "a\r\n\ndata: b" });
-        (await NextAsync(observed)).ShouldBe("a\r\n\ndata: b");
+        (await ReadLeaderValueAsync(observed)).ShouldBe("a\r\n\ndata: b");
         await service.Http.DeleteAsync(first.Lease);
-        (await NextAsync(observed)).ShouldBeNull();
+        (await ReadLeaderValueAsync(observed)).ShouldBeNull();
         var second = await service.Http.PostAsync("/v1/elections/billing", new { value = "second" });
 
         // The service first acquires the leadership in its process and then detaches it, so an intermediate state can arrive first.
@@ -53,7 +53,10 @@ public sealed class ObservingTests(RedisServerFixture redis)
         await using var observed = await secondInstance.Http.ObserveAsync("billing");
 
         for (var term = 0; term < 10; term++)
-            await firstInstance.Http.DeleteAsync((await firstInstance.Http.PostAsync("/v1/elections/billing", new { value = $"{term}", wait = "10s" })).Lease);
+        {
+            var elected = await firstInstance.Http.PostAsync("/v1/elections/billing", new { value = $"{term}", wait = "10s" });
+            await firstInstance.Http.DeleteAsync(elected.Lease);
+        }
         var last = await firstInstance.Http.PostAsync("/v1/elections/billing", new { value = "the last", wait = "10s" });
 
         await WaitForLeaderAsync(observed, "the last", last.Token);
@@ -64,7 +67,7 @@ public sealed class ObservingTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync();
         await using var observed = await service.Http.ObserveAsync("billing");
-        (await NextAsync(observed)).ShouldBeNull();
+        (await ReadLeaderValueAsync(observed)).ShouldBeNull();
 
         // Acquiring a mutex doesn't notify observers. They check again when any election changes.
         var mutex = await service.Http.PostAsync("/v1/locks/billing");
@@ -74,7 +77,7 @@ public sealed class ObservingTests(RedisServerFixture redis)
         await service.Http.DeleteAsync(mutex.Lease);
 
         await using var again = await service.Http.ObserveAsync("billing");
-        (await NextAsync(again)).ShouldBeNull();
+        (await ReadLeaderValueAsync(again)).ShouldBeNull();
         await service.StopAsync().WithTestTimeout();
         (await again.NextAsync()).ShouldBeNull();
     }
@@ -93,7 +96,7 @@ public sealed class ObservingTests(RedisServerFixture redis)
 
         await Eventually.BecomesTrueAsync(
             async () => (await service.Http.PostAsync("/v1/elections/billing", new { value = "a", wait = "1s" })).Status == HttpStatusCode.Created,
-            "the observer's place is free");
+            "the observer no longer counts toward the limit");
     }
 
     [Theory]
@@ -111,16 +114,23 @@ public sealed class ObservingTests(RedisServerFixture redis)
             .ShouldBe(isStream ? HttpStatusCode.TooManyRequests : HttpStatusCode.NotFound);
     }
 
-    private static async Task<string?> NextAsync(EventStream observed) =>
-        (await observed.NextAsync()).ShouldNotBeNull() is ("leader", var data) ? data.GetProperty("value").GetString() : null;
+    private static async Task<string?> ReadLeaderValueAsync(EventStream observed)
+    {
+        var (type, data) = (await observed.NextAsync()).ShouldNotBeNull();
+        return type == "leader" ? data.GetProperty("value").GetString() : null;
+    }
 
+    // Skips outdated states, including the same leader with the token that it had before it was detached.
     private static async Task WaitForLeaderAsync(EventStream observed, string value, long token)
     {
-        while ((await observed.NextAsync()).ShouldNotBeNull() is not ("leader", var data)
-            || data.GetProperty("token").GetInt64() != token
-            || data.GetProperty("value").GetString() != value)
+        while (true)
         {
-            // Skip outdated states, including the same leader with the token that it had before it was detached.
+            var (type, data) = (await observed.NextAsync()).ShouldNotBeNull();
+            var isExpectedLeader = type == "leader"
+                && data.GetProperty("token").GetInt64() == token
+                && data.GetProperty("value").GetString() == value;
+            if (isExpectedLeader)
+                return;
         }
     }
 }

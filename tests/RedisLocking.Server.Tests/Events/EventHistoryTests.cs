@@ -7,17 +7,18 @@ namespace RedisLocking.Server.Tests.Events;
 public sealed class EventHistoryTests
 {
     [Fact]
-    public void Observe_PerLockLimitExceeded_EvictsTheOldestEvent()
+    public void History_evicts_the_oldest_event_of_a_lock_above_the_per_lock_limit()
     {
         var history = new EventHistory();
         for (var number = 0; number <= EventHistory.MaxEventsPerLock; number++)
             history.Observe(Event("a", number));
 
-        history.GetEvents("a").Select(lockEvent => lockEvent.Token!.Value.Value).ShouldBe(Enumerable.Range(2, EventHistory.MaxEventsPerLock).Reverse().Select(token => (long)token));
+        var expectedTokens = Enumerable.Range(2, EventHistory.MaxEventsPerLock).Reverse().Select(token => (long)token);
+        history.GetEvents("a").Select(lockEvent => lockEvent.Token!.Value.Value).ShouldBe(expectedTokens);
     }
 
     [Fact]
-    public void Observe_TotalLimitExceeded_EvictsTheLeastRecentlyActiveLock()
+    public void History_evicts_the_least_recently_active_lock_above_the_total_limit()
     {
         var history = new EventHistory();
         for (var number = 0; number < EventHistory.MaxEvents; number++)
@@ -33,5 +34,6 @@ public sealed class EventHistoryTests
         history.GetEvents("new").ShouldHaveSingleItem();
     }
 
-    private static LockEvent Event(string name, int number) => new(LockEventType.Granted, name, DateTimeOffset.UnixEpoch, Token: new FencingToken(number + 1));
+    private static LockEvent Event(string name, int number) =>
+        new(LockEventType.Granted, name, DateTimeOffset.UnixEpoch, Token: new FencingToken(number + 1));
 }

@@ -16,7 +16,7 @@ public sealed class EventTests(RedisServerFixture redis)
     [MemberData(nameof(Stores))]
     public async Task Event_stream_reports_each_step_in_the_lifecycle_of_a_lock(string store)
     {
-        await using var service = store == "redis" ? await TestService.StartAsync(redis.Server) : await TestService.StartAsync();
+        await using var service = await TestService.StartAsync(store, redis);
         await using var events = await service.Http.ListenAsync("?prefix=order:");
         await service.Http.PostAsync("/v1/locks/invoice:1");
 
@@ -32,7 +32,7 @@ public sealed class EventTests(RedisServerFixture redis)
         (await events.NextAsync(7)).ShouldBe(
             ["granted order:1", "refused order:1", "released order:1", "handed-off order:1", "forced order:1", "granted order:2", "expired order:2"]);
         var history = await service.Http.GetAsync("/v1/history/order:1");
-        history.Json.GetProperty("events").EnumerateArray().Select(one => one.GetProperty("type").GetString())
+        history.Json.GetProperty("events").EnumerateArray().Select(lockEvent => lockEvent.GetProperty("type").GetString())
             .ShouldBe(["forced", "handed-off", "released", "granted"]);
         history.Json.GetProperty("events")[3].GetProperty("owner").GetString().ShouldBe("job-7");
         history.Json.GetProperty("events")[3].GetProperty("token").GetInt64().ShouldBe(first.Token);
@@ -52,14 +52,19 @@ public sealed class EventTests(RedisServerFixture redis)
 
         // The service reports no acquisition for locks that are held at its first poll. The time of that poll is unknown, so retry until one
         // is reported.
-        for (var (attempt, nextEvent) = (0, events.NextAsync(1)); ; attempt++)
+        var nextEvent = events.NextAsync(1);
+        for (var attempt = 0; ; attempt++)
         {
             var isAcquisitionReported = false;
             await using (await locks.Mutex($"probe {attempt}").AcquireAsync(TimeSpan.Zero))
             {
                 var timeout = Task.Delay(TimeSpan.FromSeconds(5));
-                while (!isAcquisitionReported && await Task.WhenAny(nextEvent, timeout) == nextEvent)
+                while (!isAcquisitionReported)
                 {
+                    var completed = await Task.WhenAny(nextEvent, timeout);
+                    if (completed != nextEvent)
+                        break;
+
                     isAcquisitionReported = (await nextEvent)[0] == $"granted probe {attempt}";
                     nextEvent = events.NextAsync(1);
                 }
@@ -76,14 +81,14 @@ public sealed class EventTests(RedisServerFixture redis)
     public async Task Events_are_shared_between_service_instances()
     {
         var prefix = $"{Guid.NewGuid():N}";
-        await using var one = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
-        await using var other = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
-        await using var events = await other.Http.ListenAsync();
+        await using var firstInstance = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
+        await using var secondInstance = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
+        await using var events = await secondInstance.Http.ListenAsync();
         await Eventually.BecomesTrueAsync(
             async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:service:events")).Items[1].Number == 2, "both are subscribed");
 
-        var acquired = await one.Http.PostAsync("/v1/locks/order:1");
-        await one.Http.DeleteAsync(acquired.Lease);
+        var acquired = await firstInstance.Http.PostAsync("/v1/locks/order:1");
+        await firstInstance.Http.DeleteAsync(acquired.Lease);
 
         (await events.NextAsync(2)).ShouldBe(["granted order:1", "released order:1"]);
     }
@@ -101,7 +106,7 @@ public sealed class EventTests(RedisServerFixture redis)
             async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:service:events")).Items[1].Number == 3, "all are subscribed");
 
         await staging.Http.DeleteAsync((await staging.Http.PostAsync("/v1/locks/order:1")).Lease);
-        await Task.Delay(TimeSpan.FromMilliseconds(500)); // Longer than events are gathered for a message.
+        await Task.Delay(TimeSpan.FromMilliseconds(500)); // Exceeds the time for which events are batched into one message.
         await production.Http.DeleteAsync((await production.Http.PostAsync("/v1/locks/order:2")).Lease);
 
         (await events.NextAsync(2)).ShouldBe(["granted order:2", "released order:2"]);
@@ -182,11 +187,11 @@ public sealed class EventTests(RedisServerFixture redis)
 
         var contendedLocks = (await service.Http.GetAsync("/v1/contention")).Json.GetProperty("locks");
 
-        var one = contendedLocks.EnumerateArray().ShouldHaveSingleItem();
-        one.GetProperty("name").GetString().ShouldBe("order:1");
-        one.GetProperty("grants").GetInt32().ShouldBe(2);
-        one.GetProperty("refusals").GetInt32().ShouldBe(1);
-        one.GetProperty("p99").GetDouble().ShouldBeGreaterThan(0);
+        var contended = contendedLocks.EnumerateArray().ShouldHaveSingleItem();
+        contended.GetProperty("name").GetString().ShouldBe("order:1");
+        contended.GetProperty("grants").GetInt32().ShouldBe(2);
+        contended.GetProperty("refusals").GetInt32().ShouldBe(1);
+        contended.GetProperty("p99").GetDouble().ShouldBeGreaterThan(0);
     }
 
     [Fact]

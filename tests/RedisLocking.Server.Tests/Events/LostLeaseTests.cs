@@ -158,7 +158,7 @@ public sealed class LostLeaseTests : IAsyncLifetime
         _events.Report(new LockEvent(LockEventType.Forced, "a", _time.GetUtcNow(), Token: forced!.FencingToken));
 
         ReasonsAfterGrace().ShouldBeEmpty();
-        _service.Services.GetRequiredService<EventHistory>().GetEvents("a").Select(one => one.Type)
+        _service.Services.GetRequiredService<EventHistory>().GetEvents("a").Select(lockEvent => lockEvent.Type)
             .ShouldBe([LockEventType.Forced, LockEventType.Released, LockEventType.Granted]);
     }
 

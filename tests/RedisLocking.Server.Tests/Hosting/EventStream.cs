@@ -27,7 +27,11 @@ internal sealed class EventStream : IAsyncDisposable
     public async Task<(string Type, JsonElement Data)?> NextAsync()
     {
         var next = _events.MoveNextAsync().AsTask();
-        return await next.WithTestTimeout() ? (_events.Current.EventType, JsonSerializer.Deserialize<JsonElement>(_events.Current.Data)) : null;
+        var hasEvent = await next.WithTestTimeout();
+        if (!hasEvent)
+            return null;
+
+        return (_events.Current.EventType, JsonSerializer.Deserialize<JsonElement>(_events.Current.Data));
     }
 
     /// <summary>Returns the type and lock name of each of the next events.</summary>
@@ -43,9 +47,9 @@ internal sealed class EventStream : IAsyncDisposable
         return seen;
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         _response.Dispose();
-        await Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 }

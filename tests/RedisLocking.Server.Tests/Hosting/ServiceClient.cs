@@ -8,7 +8,11 @@ namespace RedisLocking.Server.Tests.Hosting;
 /// <summary>Calls the service with plain HTTP and JSON.</summary>
 internal sealed class ServiceClient(Uri address, string? key = null) : IDisposable
 {
-    private readonly HttpClient _http = new(new SocketsHttpHandler { MaxConnectionsPerServer = 2_000 }) { BaseAddress = address, Timeout = TestTimeouts.LongOperation };
+    private readonly HttpClient _http = new(new SocketsHttpHandler { MaxConnectionsPerServer = 2_000 })
+    {
+        BaseAddress = address,
+        Timeout = TestTimeouts.LongOperation,
+    };
 
     /// <summary>Creates a client for the same service that sends an API key.</summary>
     public ServiceClient With(string apiKey) => new(address, apiKey);
@@ -23,7 +27,8 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
 
     public Task<ServiceResponse> PatchAsync(string path, object? body = null) => SendAsync(HttpMethod.Patch, path, body);
 
-    public Task<ServiceResponse> DeleteAsync(string path, params (string Name, string Value)[] headers) => SendAsync(HttpMethod.Delete, path, body: null, headers);
+    public Task<ServiceResponse> DeleteAsync(string path, params (string Name, string Value)[] headers) =>
+        SendAsync(HttpMethod.Delete, path, body: null, headers);
 
     public async Task<ServiceResponse> SendAsync(
         HttpMethod method,
@@ -34,7 +39,12 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
     {
         using var request = new HttpRequestMessage(method, new Uri(path, UriKind.Relative))
         {
-            Content = body as HttpContent ?? (body is null ? null : JsonContent.Create(body)),
+            Content = body switch
+            {
+                null => null,
+                HttpContent content => content,
+                _ => JsonContent.Create(body),
+            },
         };
         if (key is not null)
             request.Headers.Authorization = new("Bearer", key);
@@ -58,7 +68,7 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
 
     /// <summary>Opens the stream of value changes.</summary>
     /// <param name="query">The query, with its question mark.</param>
-    /// <param name="lastId">The id of the last event, as a client that connects again sends it.</param>
+    /// <param name="lastId">The <c>Last-Event-ID</c> header that a reconnecting client sends.</param>
     public Task<EventStream> FollowAsync(string query = "", string? lastId = null) => StreamAsync($"/v1/changes{query}", lastId);
 
     public void Dispose() => _http.Dispose();
@@ -85,7 +95,7 @@ internal sealed record ServiceResponse(HttpStatusCode Status, JsonElement Json, 
     public long Token => Json.GetProperty("token").GetInt64();
 
     /// <summary>Gets the path of the lease from the <c>Location</c> header.</summary>
-    public string Lease => Headers.GetValueOrDefault("Location") ?? throw new InvalidOperationException($"No lease was granted: {Status} {Text}");
+    public string Lease => Headers.GetValueOrDefault("Location") ?? throw new InvalidOperationException($"The response has no lease: {Status} {Text}");
 
     /// <summary>Gets the problem type without its URN prefix.</summary>
     public string Problem => this["type"].Replace("urn:redislocking:problem:", "", StringComparison.Ordinal);

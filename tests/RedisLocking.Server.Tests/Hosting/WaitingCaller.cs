@@ -8,7 +8,8 @@ internal sealed class WaitingCaller : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _waiting;
 
-    public WaitingCaller(ILockProvider locks, string heldName, string awaitedName, string owner = "checkout") => _waiting = WaitAsync(locks, heldName, awaitedName, owner);
+    public WaitingCaller(ILockProvider locks, string heldName, string awaitedName, string owner = "checkout") =>
+        _waiting = WaitAsync(locks, heldName, awaitedName, owner);
 
     public async ValueTask DisposeAsync()
     {

@@ -16,7 +16,8 @@ public sealed class CleanupTests : DedicatedRedisTestBase
 
     private readonly RecordedLog _log = new(LogLevel.Information);
     private TcpProxy _network = null!;
-    private TestService _interrupted = null!, _other = null!;
+    private TestService _interrupted = null!;
+    private TestService _other = null!;
 
     private InterruptedRecords Records => (InterruptedRecords)_interrupted.Services.GetRequiredService<IIdempotencyRecords>();
 
@@ -25,10 +26,13 @@ public sealed class CleanupTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
         _other = DisposeAfterTest(await TestService.StartAsync([$"Redis:ConnectionString={Server.ConnectionString}", .. TestService.LongDeadlines]));
-        _interrupted = await TestService.StartAsync("Development", [$"Redis:ConnectionString={_network.Endpoint}", TestService.ShortDeadline], services => services
-            .AddSingleton<ILoggerFactory>(_log)
-            .AddSingleton<IIdempotencyRecords>(provider => new InterruptedRecords(ActivatorUtilities.CreateInstance<RedisIdempotencyRecords>(provider))));
-        await Eventually.BecomesTrueAsync(async () => (await _interrupted.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "the replica is connected");
+        _interrupted = await TestService.StartAsync(
+            "Development",
+            [$"Redis:ConnectionString={_network.Endpoint}", TestService.ShortDeadline],
+            services => services
+                .AddSingleton<ILoggerFactory>(_log)
+                .AddSingleton<IIdempotencyRecords>(provider => new InterruptedRecords(ActivatorUtilities.CreateInstance<RedisIdempotencyRecords>(provider))));
+        await Eventually.BecomesTrueAsync(async () => (await _interrupted.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "the instance is connected");
     }
 
     public override async ValueTask DisposeAsync()
@@ -48,7 +52,7 @@ public sealed class CleanupTests : DedicatedRedisTestBase
         RestoreRedis();
 
         await Eventually.BecomesTrueAsync(
-            async () => (await _other.Http.PostAsync("/v1/locks/a", LongTtl, Key)).Status == HttpStatusCode.Created, "the repeated request is granted");
+            async () => (await _other.Http.PostAsync("/v1/locks/a", LongTtl, Key)).Status == HttpStatusCode.Created, "the retry acquires the lock");
     }
 
     [Fact]
@@ -63,7 +67,7 @@ public sealed class CleanupTests : DedicatedRedisTestBase
         var granted = await _other.Http.PostAsync("/v1/locks/a", LongTtl, Key);
 
         RestoreRedis();
-        await Eventually.BecomesTrueAsync(() => _log.Count("unconfirmed acquisition of lock 'a' has completed") == 1, "the replica has settled the grant");
+        await Eventually.BecomesTrueAsync(() => _log.Count("unconfirmed acquisition of lock 'a' has completed") == 1, "the cleanup has completed");
         await _interrupted.StopAsync();
 
         (await _other.Http.PutAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.OK);
@@ -85,7 +89,8 @@ public sealed class CleanupTests : DedicatedRedisTestBase
 
         // Without the cleanup, the record would expire after 32 seconds.
         await Eventually.BecomesTrueAsync(
-            async () => (await _other.Http.PostAsync("/v1/locks/a", terms, Key)).Status == HttpStatusCode.Created, "it is granted", TimeSpan.FromSeconds(25));
+            async () => (await _other.Http.PostAsync("/v1/locks/a", terms, Key)).Status == HttpStatusCode.Created,
+            "the retry succeeds", TimeSpan.FromSeconds(25));
     }
 
     [Fact]

@@ -107,7 +107,11 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
 
         ServiceResponse? retry = null;
         await Eventually.BecomesTrueAsync(
-            async () => (retry = await service.Http.PostAsync("/v1/locks/order:2", body: null, key)).Status != HttpStatusCode.ServiceUnavailable,
+            async () =>
+            {
+                retry = await service.Http.PostAsync("/v1/locks/order:2", body: null, key);
+                return retry.Status != HttpStatusCode.ServiceUnavailable;
+            },
             "Redis is available");
 
         retry!.Status.ShouldBe(HttpStatusCode.Created);

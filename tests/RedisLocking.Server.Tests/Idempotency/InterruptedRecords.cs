@@ -30,8 +30,14 @@ internal sealed class InterruptedRecords(IIdempotencyRecords inner) : IIdempoten
     public async Task FinishAsync(RecordEntry entry, byte[] outcome, TimeSpan ttl)
     {
         entry.Outcome = outcome;
-        await (OnFinish ?? (write => write()))(() => Store.FinishAsync(entry, outcome, ttl));
-        _ = Store;
+        if (OnFinish is { } onFinish)
+            await onFinish(() => Store.FinishAsync(entry, outcome, ttl));
+        else
+            await Store.FinishAsync(entry, outcome, ttl);
+
+        // The callback might have started an outage, which must fail this call.
+        if (IsUnavailable)
+            throw new TimeoutException();
     }
 
     public async Task RemoveAsync(RecordEntry entry) => await Store.RemoveAsync(entry);

@@ -14,7 +14,8 @@ public sealed class LateRecordTests : DedicatedRedisTestBase
 
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
-    private readonly RecordEntry _request = new(Key, [1]), _other = new(Key, [2]);
+    private readonly RecordEntry _request = new(Key, [1]);
+    private readonly RecordEntry _other = new(Key, [2]);
     private readonly Cleanups _cleanups = new(TimeProvider.System, NullLogger<Cleanups>.Instance);
     private TcpProxy _network = null!;
     private StoreConnection _connection = null!;

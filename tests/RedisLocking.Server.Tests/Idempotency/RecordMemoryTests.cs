@@ -29,13 +29,13 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
     [Theory]
     [Tier.System]
     [InlineData("locks", "release")]
-    [InlineData("locks", "release at another replica")]
+    [InlineData("locks", "release on another instance")]
     [InlineData("locks", "forced release")]
     [InlineData("locks", "expiry")]
     [InlineData("elections", "release")]
     public async Task Records_expire_after_their_lease_and_a_late_retry_acquires_nothing(string route, string end)
     {
-        await using var other = end == "release at another replica" ? await TestService.StartAsync(Server, Settings) : null;
+        await using var other = end == "release on another instance" ? await TestService.StartAsync(Server, Settings) : null;
         object body = route == "elections" ? new { value = "me" } : new { ttl = end == "expiry" ? "100ms" : "24h" };
         var acquired = await _service.Http.PostAsync($"/v1/{route}/a", body, Key);
         var isReleased = end.StartsWith("release", StringComparison.Ordinal);
@@ -55,7 +55,7 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
 
     [Fact]
     [Tier.System]
-    public async Task Record_of_a_held_lease_is_retained_while_that_of_an_expired_lease_is_shortened()
+    public async Task Record_is_retained_for_a_held_lease_and_shortened_for_an_expired_lease()
     {
         var held = await _service.Http.PostAsync("/v1/locks/held", new { ttl = "1h" }, Key);
         var record = (await KeysAsync("idempotency")).ShouldHaveSingleItem();
@@ -106,7 +106,7 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
         await Records.MarkAsync("long", TimeSpan.FromMilliseconds(1), CancellationToken.None);
         await Records.MarkAsync("short", TimeSpan.FromMilliseconds(1), CancellationToken.None);
 
-        await Eventually.BecomesTrueAsync(async () => !await Records.IsMarkedAsync("short", CancellationToken.None), "the mark ended");
+        await Eventually.BecomesTrueAsync(async () => !await Records.IsMarkedAsync("short", CancellationToken.None), "the mark has expired");
 
         (await Records.IsMarkedAsync("long", CancellationToken.None)).ShouldBeTrue();
     }
@@ -115,7 +115,8 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
 
     private async Task<TimeSpan> GetMaxRecordTtlAsync(RedisKey except = default)
     {
-        var left = await Task.WhenAll((await KeysAsync("idempotency")).Where(key => key != except).Select(key => _redis.GetDatabase().KeyTimeToLiveAsync(key)));
+        var left = await Task.WhenAll(
+            (await KeysAsync("idempotency")).Where(key => key != except).Select(key => _redis.GetDatabase().KeyTimeToLiveAsync(key)));
         return left.Max() ?? TimeSpan.Zero;
     }
 }

@@ -12,7 +12,8 @@ namespace RedisLocking.Server.Tests.Jobs;
 [Tier.Redis]
 public sealed class JobTests(RedisServerFixture redis)
 {
-    private const string Monday = "2024-01-01T03:00:00Z", Tuesday = "2024-01-02T03:00:00Z";
+    private const string Monday = "2024-01-01T03:00:00Z";
+    private const string Tuesday = "2024-01-02T03:00:00Z";
 
     [Theory]
     [InlineData("memory")]
@@ -36,7 +37,8 @@ public sealed class JobTests(RedisServerFixture redis)
         (await service.Services.GetRequiredService<ILockProvider>().Job("night/report").RunOnceAsync(completed, (_, _) => Task.CompletedTask))
             .ShouldBe(JobOutcome.AlreadyCompleted);
         var late = await service.Http.PostAsync("/v1/locks/night/report");
-        foreach (var same in new[] { Tuesday, "2024-01-02T04:00:00+01:00", "2024-01-02 03:00:00.000z", "2024-01-01T22:00-05:00", "2024-01-02T05:00:00+0200" })
+        string[] equivalentTimes = [Tuesday, "2024-01-02T04:00:00+01:00", "2024-01-02 03:00:00.000z", "2024-01-01T22:00-05:00", "2024-01-02T05:00:00+0200"];
+        foreach (var same in equivalentTimes)
             (await SendAsync(service, late, "begin", new { occurrence = same })).Text.ShouldBe("""{"outcome":"already-completed"}""", same);
         (await SendAsync(service, late, "begin", new { occurrence = "2024-01-02T03:00:00.000000000Z" }))["outcome"].ShouldBe("already-completed");
         (await SendAsync(service, late, "begin", new { occurrence = Monday }))["outcome"].ShouldBe("superseded");
@@ -121,7 +123,8 @@ public sealed class JobTests(RedisServerFixture redis)
     [InlineData("read", "rep", HttpStatusCode.OK, HttpStatusCode.Forbidden)]
     [InlineData("store", "rep", HttpStatusCode.Forbidden, HttpStatusCode.Forbidden)]
     [InlineData("lock", "order:", HttpStatusCode.Forbidden, HttpStatusCode.Forbidden)]
-    public async Task Key_allows_only_the_job_operations_in_its_scope_and_prefix(string scope, string prefix, HttpStatusCode readStatus, HttpStatusCode beginStatus)
+    public async Task Key_allows_only_the_job_operations_in_its_scope_and_prefix(
+        string scope, string prefix, HttpStatusCode readStatus, HttpStatusCode beginStatus)
     {
         var key = NewApiKey.Create();
         await using var service = await TestService.StartAsync(

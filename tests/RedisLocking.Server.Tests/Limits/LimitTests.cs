@@ -17,7 +17,7 @@ public sealed class LimitTests
         var held = await service.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
         var waiterLimit = service.Services.GetRequiredService<WaiterLimit>();
         var waiting = Enumerable.Range(0, 50).Select(_ => service.Http.PostAsync("/v1/locks/a", new { wait = "55s" })).ToList();
-        await Eventually.BecomesTrueAsync(() => waiterLimit.Count == 50, "all wait");
+        await Eventually.BecomesTrueAsync(() => waiterLimit.Count == 50, "all requests are waiting");
 
         var rejected = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => service.Http.PostAsync("/v1/locks/a", new { wait = "55s" })));
 

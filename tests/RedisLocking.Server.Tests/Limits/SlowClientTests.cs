@@ -11,7 +11,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Limits;
 
-/// <summary>Clients that stop sending or receiving can't hold memory that other clients need.</summary>
+/// <summary>Tests that clients that stop sending or receiving can't hold memory that other clients need.</summary>
 [Tier.Unit]
 public sealed class SlowClientTests : IAsyncLifetime
 {

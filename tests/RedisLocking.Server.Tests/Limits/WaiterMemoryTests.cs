@@ -11,7 +11,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Limits;
 
-/// <summary>Waiters, candidates and streams count toward one memory limit.</summary>
+/// <summary>Tests that waiters, candidates and streams count toward one memory limit.</summary>
 [Tier.Unit]
 public sealed class WaiterMemoryTests : IAsyncLifetime
 {

@@ -17,7 +17,7 @@ public sealed class ForcedReleaseTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(store, redis);
         await service.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
         var waiting = service.Http.PostAsync("/v1/locks/a", new { ttl = "10m", wait = "50s" });
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/a"))["waiters"] == "1", "one waits");
+        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/a"))["waiters"] == "1", "the request waits");
         var holder = (await service.Http.GetAsync("/v1/locks/a")).Json.GetProperty("holders")[0].GetProperty("leaseId").GetString()!;
         var path = specifiesLease ? $"/v1/locks/a?lease={Uri.EscapeDataString(holder)}" : "/v1/locks/a";
 

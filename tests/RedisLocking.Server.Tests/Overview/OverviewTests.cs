@@ -109,6 +109,9 @@ public sealed class OverviewTests(RedisServerFixture redis)
     private static Task UntilReadAsync(ServiceClient http) =>
         Eventually.BecomesTrueAsync(async () => (await http.GetAsync("/v1/overview")).Json.GetProperty("isComplete").GetBoolean(), "all locks were read");
 
-    private static async Task<string[]> NamesAsync(TestService service, string query) =>
-        [.. (await service.Http.GetAsync($"/v1/overview{query}")).Json.GetProperty("locks").EnumerateArray().Select(info => info.GetProperty("name").GetString()!)];
+    private static async Task<string[]> NamesAsync(TestService service, string query)
+    {
+        var response = await service.Http.GetAsync($"/v1/overview{query}");
+        return [.. response.Json.GetProperty("locks").EnumerateArray().Select(info => info.GetProperty("name").GetString()!)];
+    }
 }

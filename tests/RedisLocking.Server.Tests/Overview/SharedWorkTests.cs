@@ -28,10 +28,10 @@ public sealed class SharedWorkTests
     [Fact]
     public async Task Concurrent_callers_share_one_run()
     {
-        var one = _work.EnsureFreshAsync();
-        var other = _work.EnsureFreshAsync(isUrgent: true);
+        var normal = _work.EnsureFreshAsync();
+        var urgent = _work.EnsureFreshAsync(isUrgent: true);
         await CompleteRunAsync(1);
-        await Task.WhenAll(one, other).WithTestTimeout();
+        await Task.WhenAll(normal, urgent).WithTestTimeout();
         _runs.Count.ShouldBe(1);
     }
 
@@ -62,7 +62,7 @@ public sealed class SharedWorkTests
     {
         var first = _work.EnsureFreshAsync();
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the run has started");
-        _runs.Last().SetException(new InvalidOperationException("no answer"));
+        _runs.Last().SetException(new InvalidOperationException("Simulated failure."));
         await Should.ThrowAsync<InvalidOperationException>(() => first.WithTestTimeout());
 
         var second = _work.EnsureFreshAsync();

@@ -30,7 +30,8 @@ public sealed class WaiterCountTests(RedisServerFixture redis)
         await service.StopAsync();
         await Task.WhenAll(waiting);
 
-        Task<ServiceResponse> PostAsync(string json) => service.Http.PostAsync($"/v1/{route}/a", new StringContent($"{{{json}}}", Encoding.UTF8, "application/json"));
+        Task<ServiceResponse> PostAsync(string json) =>
+            service.Http.PostAsync($"/v1/{route}/a", new StringContent($"{{{json}}}", Encoding.UTF8, "application/json"));
 
         async Task<int> GetWaitersAsync() => (await service.Http.GetAsync("/v1/locks/a")).Json.GetProperty("waiters").GetInt32();
     }

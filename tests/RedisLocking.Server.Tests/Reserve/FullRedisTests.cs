@@ -47,7 +47,7 @@ public sealed class FullRedisTests
         await service.Http.PostAsync($"{job.Lease}/job/begin", Occurrence);
         await service.CreateAsync("old");
         await service.Http.GetAsync("/v1/kv");
-        await redis.CliAsync("SETRANGE", "of-another-program", "20000000", "x");
+        await redis.CliAsync("SETRANGE", "unrelated-key", "20000000", "x");
 
         await redis.LimitAsync(await redis.UsedAsync() * 3 / 2);
 
@@ -63,7 +63,7 @@ public sealed class FullRedisTests
         (await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "get", key = "old" }, new { op = "delete", key = "old" } } })).Status
             .ShouldBe(HttpStatusCode.OK);
 
-        await redis.CliAsync("DEL", "of-another-program");
+        await redis.CliAsync("DEL", "unrelated-key");
         (await service.CreateAsync("fits")).Status.ShouldBe(HttpStatusCode.Created);
     }
 
@@ -76,7 +76,8 @@ public sealed class FullRedisTests
         await using var firstInstance = await TestService.StartAsync(redis, "Store:MemoryLimit=75%");
         await using var secondInstance = await TestService.StartAsync(redis, "Store:MemoryLimit=75%");
 
-        var responses = await Task.WhenAll(Enumerable.Range(0, 60).Select(number => (number % 2 == 0 ? firstInstance : secondInstance).CreateAsync($"v{number}", Megabyte)));
+        var responses = await Task.WhenAll(
+            Enumerable.Range(0, 60).Select(number => (number % 2 == 0 ? firstInstance : secondInstance).CreateAsync($"v{number}", Megabyte)));
 
         responses.Select(response => response.Status).Distinct().ShouldBe([HttpStatusCode.Created, HttpStatusCode.InsufficientStorage], ignoreOrder: true);
         responses.Where(response => response.Status != HttpStatusCode.Created).ShouldAllBe(response => response["detail"].Contains("Store:MemoryLimit"));
@@ -93,7 +94,9 @@ public sealed class FullRedisTests
             [$"Redis:ConnectionString={cluster.ConnectionString}", "Store:MemoryLimit=10mb", .. TestService.LongDeadlines]);
         (await service.CreateAsync("old")).Status.ShouldBe(HttpStatusCode.Created);
 
-        await (await cluster.GetPrimaryAsync(await cluster.GetSlotAsync("large"))).CliAsync("SETRANGE", "large", "12000000", "x");
+        var slot = await cluster.GetSlotAsync("large");
+        var primary = await cluster.GetPrimaryAsync(slot);
+        await primary.CliAsync("SETRANGE", "large", "12000000", "x");
 
         await WaitUntilRejectedAsync(service);
         (await service.RemoveAsync("old")).Status.ShouldBe(HttpStatusCode.NoContent);
@@ -133,7 +136,7 @@ public sealed class FullRedisTests
     [Tier.System]
     [InlineData("", HttpStatusCode.OK)]
     [InlineData("1gb", HttpStatusCode.BadRequest)]
-    public async Task With_a_limit_a_transaction_reads_at_most_8_MB(string limit, HttpStatusCode expected)
+    public async Task Transaction_reads_at_most_8_MB_when_a_memory_limit_is_set(string limit, HttpStatusCode expected)
     {
         await using var redis = await RedisServer.StartAsync();
         await using var service = await TestService.StartAsync(redis, $"Store:MemoryLimit={limit}");
@@ -158,7 +161,10 @@ public sealed class FullRedisTests
                      service.CreateAsync("new"),
                      service.Http.PostAsync(
                          "/v1/kv",
-                         new { then = new[] { new { op = "transaction", transaction = new { then = new[] { new { op = "put", key = "new", value = 1 } } } } } }),
+                         new
+                         {
+                             then = new[] { new { op = "transaction", transaction = new { then = new[] { new { op = "put", key = "new", value = 1 } } } } },
+                         }),
                      service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "next", key = "invoice" } } }),
                      service.Http.PostAsync("/v1/sequences/invoice"),
                      service.Http.PutAsync("/v1/sequences/invoice", new { next = 7 }),

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Optimistic.Calls;
 using RedisLocking.Server.Problems;
@@ -35,7 +36,7 @@ public sealed class LockReserveTests : IDisposable
         await WriteAsync(Limit / 32);
 
         _readings.ShouldBe(1);
-        await ShouldBeRejectedAsync(WriteAsync(1), 507);
+        await ShouldBeRejectedAsync(WriteAsync(1), StatusCodes.Status507InsufficientStorage);
         _reserve.Rejected.ShouldBe(1);
     }
 
@@ -47,7 +48,7 @@ public sealed class LockReserveTests : IDisposable
 
         _time.Advance(TimeSpan.FromSeconds(1));
 
-        await ShouldBeRejectedAsync(WriteAsync(1), 507);
+        await ShouldBeRejectedAsync(WriteAsync(1), StatusCodes.Status507InsufficientStorage);
     }
 
     [Fact]
@@ -71,20 +72,20 @@ public sealed class LockReserveTests : IDisposable
 
         var next = WriteAsync(1);
         _time.Advance(MaxWait);
-        await ShouldBeRejectedAsync(next, 503);
+        await ShouldBeRejectedAsync(next, StatusCodes.Status503ServiceUnavailable);
 
         next = WriteAsync(1);
         _used = Limit;
         pending!.Dispose();
         _time.Advance(TimeSpan.FromSeconds(1));
-        await ShouldBeRejectedAsync(next, 507);
+        await ShouldBeRejectedAsync(next, StatusCodes.Status507InsufficientStorage);
     }
 
     [Fact]
     public async Task Next_write_detects_freed_memory()
     {
         _used = Limit;
-        await ShouldBeRejectedAsync(WriteAsync(1), 507);
+        await ShouldBeRejectedAsync(WriteAsync(1), StatusCodes.Status507InsufficientStorage);
 
         _used = Limit - 1;
 
@@ -92,20 +93,20 @@ public sealed class LockReserveTests : IDisposable
     }
 
     [Fact]
-    public async Task The_index_may_exceed_the_limit_by_an_eighth()
+    public async Task Index_can_exceed_the_memory_limit_by_an_eighth()
     {
         _used = Limit;
 
         await WriteAsync(Limit / 8, isIndex: true);
 
-        await ShouldBeRejectedAsync(WriteAsync(1 + (Limit / 8), isIndex: true), 507);
+        await ShouldBeRejectedAsync(WriteAsync(1 + (Limit / 8), isIndex: true), StatusCodes.Status507InsufficientStorage);
     }
 
     [Fact]
     public async Task Writes_get_503_when_memory_cannot_be_measured()
     {
         _used = null;
-        await ShouldBeRejectedAsync(WriteAsync(1), 503);
+        await ShouldBeRejectedAsync(WriteAsync(1), StatusCodes.Status503ServiceUnavailable);
 
         _used = 0;
 

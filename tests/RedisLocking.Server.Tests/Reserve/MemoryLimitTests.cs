@@ -20,7 +20,8 @@ public sealed class MemoryLimitTests
     [InlineData("150Mi", 157_286_400)]
     [InlineData("1,5 GiB", 1_610_612_736)]
     [InlineData("2048kb", 2_097_152)]
-    public void Parse_PercentageOrSize_ReturnsTheLimitInBytes(string text, long bytes) => MemoryLimit.Parse(text).ShouldNotBeNull().GetBytes(Server).ShouldBe(bytes);
+    public void Memory_limit_is_parsed_from_a_percentage_or_a_size(string text, long bytes) =>
+        MemoryLimit.Parse(text).ShouldNotBeNull().GetBytes(Server).ShouldBe(bytes);
 
     [Theory]
     [InlineData("75")]
@@ -31,7 +32,7 @@ public sealed class MemoryLimitTests
     [InlineData("0mb")]
     [InlineData("1,500mb")]
     [InlineData("99999999999999999999gb")]
-    public void Parse_InvalidLimit_ReturnsNull(string text) => MemoryLimit.Parse(text).ShouldBeNull();
+    public void Parsing_an_invalid_memory_limit_returns_null(string text) => MemoryLimit.Parse(text).ShouldBeNull();
 
     [Fact]
     public void Memory_limit_is_effective_only_below_maxmemory()

@@ -32,7 +32,8 @@ public sealed class SequenceTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var http = service.Http;
-        const string seats = "/v1/sequences/seat?minimum=10&maximum=14", slots = "/v1/sequences/slot?minimum=1&maximum=5&cycle=true";
+        const string seats = "/v1/sequences/seat?minimum=10&maximum=14";
+        const string slots = "/v1/sequences/slot?minimum=1&maximum=5&cycle=true";
 
         (await http.PostAsync(seats, new { count = 3 }))["last"].ShouldBe("12");
         var exhausted = await http.PostAsync(seats, new { count = 3 });
@@ -84,10 +85,12 @@ public sealed class SequenceTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync(store, redis);
 
-        var taken = await Task.WhenAll(Enumerable.Range(0, 200).Select(index => service.Http.PostAsync("/v1/sequences/a%2Fb", new { count = 1 + (index % 3) })))
+        var taken = await Task.WhenAll(
+            Enumerable.Range(0, 200).Select(index => service.Http.PostAsync("/v1/sequences/a%2Fb", new { count = 1 + (index % 3) })))
             .WithTestTimeout();
 
-        var numbers = taken.SelectMany(response => Enumerable.Range(response.Json.GetProperty("first").GetInt32(), response.Json.GetProperty("count").GetInt32()))
+        var numbers = taken
+            .SelectMany(response => Enumerable.Range(response.Json.GetProperty("first").GetInt32(), response.Json.GetProperty("count").GetInt32()))
             .Order()
             .ToList();
         numbers.ShouldBe(Enumerable.Range(1, numbers.Count));

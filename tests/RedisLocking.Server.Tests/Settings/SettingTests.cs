@@ -6,7 +6,7 @@ using RedisLocking.Server.Tests.Hosting;
 
 namespace RedisLocking.Server.Tests.Settings;
 
-/// <summary>Settings as people type them: they are understood, or refused by their name.</summary>
+/// <summary>Tests that settings are parsed in their common formats, and that the error for an invalid setting includes its name.</summary>
 [Tier.Unit]
 public sealed class SettingTests
 {
@@ -29,7 +29,8 @@ public sealed class SettingTests
     [InlineData("Service:Colour=red", "Service:Colour is unknown. Allowed are MaxWait, MaxWaiting")]
     [InlineData("Service:PathBase=locks", "Service:PathBase must be a path such as /tools/locks")]
     [InlineData("Service:ApiKeys:0:Prefix:0=order:", "Service:ApiKeys:0:Prefix is unknown. Do you mean Prefixes?")]
-    [InlineData("Service:ApiKeys:0:Prefixes=order:", "Service:ApiKeys:0:Prefixes must be a list. The name of its first element is Service:ApiKeys:0:Prefixes:0.")]
+    [InlineData(
+        "Service:ApiKeys:0:Prefixes=order:", "Service:ApiKeys:0:Prefixes must be a list. The name of its first element is Service:ApiKeys:0:Prefixes:0.")]
     [InlineData("Service:ApiKeys:0=checkout", "Service:ApiKeys:0 must have Name, Hash, Scopes, Prefixes.")]
     [InlineData("Redis:OperationDeadline=5m", "Redis:OperationDeadline is 00:05:00; it must be between 10 ms and 1 min.")]
     [InlineData("Redis:OperationDeadlin=5s", "Redis:OperationDeadlin is unknown. Do you mean OperationDeadline?")]
@@ -47,7 +48,8 @@ public sealed class SettingTests
     [Fact]
     public async Task All_invalid_settings_are_reported_together()
     {
-        var exception = await Should.ThrowAsync<OptionsValidationException>(() => TestService.StartAsync("Service:MaxWait=30", "Redis:Ttl=30", "Service:AllowAnonymous=yes"));
+        var exception = await Should.ThrowAsync<OptionsValidationException>(
+            () => TestService.StartAsync("Service:MaxWait=30", "Redis:Ttl=30", "Service:AllowAnonymous=yes"));
 
         exception.Failures.Count().ShouldBe(3);
     }

@@ -13,6 +13,8 @@ namespace RedisLocking.Server.Tests.Settings;
 [Tier.System]
 public sealed class SettingWarningTests(SpellingServerFixture redis) : IClassFixture<SpellingServerFixture>, IDisposable
 {
+    private const int InMemoryWarningEventId = 1;
+
     private readonly RecordedLog _log = new(LogLevel.Warning);
 
     private string Connection => $"Redis:ConnectionString={redis.Server.ConnectionString}";
@@ -92,7 +94,7 @@ public sealed class SettingWarningTests(SpellingServerFixture redis) : IClassFix
     [InlineData("RedisLocking:ConnectionString", "cache,password=secret")]
     [InlineData("ConnectionStrings:Cache", "cache,password=secret")]
     [InlineData("Redis:ConnectionString", "")]
-    public async Task In_memory_warning_names_a_similar_setting_without_its_value(string name, string value)
+    public async Task In_memory_warning_mentions_a_similar_setting_without_its_value(string name, string value)
     {
         await using var app = Create($"{name}={value}", "REDIS_SERVICE_HOST=10.0.0.1");
 
@@ -101,7 +103,7 @@ public sealed class SettingWarningTests(SpellingServerFixture redis) : IClassFix
         warning.ShouldContain("These similar settings");
         warning.ShouldNotContain("secret");
         warning.ShouldNotContain("REDIS_SERVICE_HOST");
-        _log.CountEvent(1).ShouldBe(1);
+        _log.CountEvent(InMemoryWarningEventId).ShouldBe(1);
     }
 
     [Fact]

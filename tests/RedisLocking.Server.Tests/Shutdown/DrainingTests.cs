@@ -46,9 +46,15 @@ public sealed class DrainingTests(RedisServerFixture redis)
 
         var stopping = service.StopAsync();
 
-        await Eventually.BecomesTrueAsync(async () => await http.GetStringAsync("/healthz") is not null && network.Accepted > 1, "the client has moved");
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                await http.GetStringAsync("/healthz");
+                return network.Accepted > 1;
+            },
+            "the client has opened a new connection");
         stopping.IsCompleted.ShouldBeFalse();
-        await Eventually.BecomesTrueAsync(() => AdvanceAndCheck(time, stopping), "the delay is over");
+        await Eventually.BecomesTrueAsync(() => AdvanceAndCheck(time, stopping), "the drain delay has elapsed");
     }
 
     [Fact]

@@ -19,12 +19,13 @@ public sealed class HealthCommandTests
     [InlineData("https://localhost:443/healthz", "https_ports=443")]
     [InlineData("http://127.0.0.1:85/healthz", "urls=http://+:83", "Kestrel:Endpoints:Own:Url=http://127.0.0.1:85")]
     [InlineData("http://localhost:8080/healthz", "urls=http://unix:/run/locks.sock")]
-    public void Health_URL_is_derived_from_the_configured_listen_address(string expected, params string[] settings) =>
-        HealthCommand.GetHealthUri(
-            new ConfigurationBuilder()
-                .AddInMemoryCollection(settings.Select(setting => KeyValuePair.Create(setting.Split('=')[0], (string?)setting.Split('=')[1])))
-                .Build())
-            .ShouldBe(new Uri(expected));
+    public void Health_URL_is_derived_from_the_configured_listen_address(string expected, params string[] settings)
+    {
+        var values = settings.Select(setting => KeyValuePair.Create(setting.Split('=')[0], (string?)setting.Split('=')[1]));
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
+
+        HealthCommand.GetHealthUri(configuration).ShouldBe(new Uri(expected));
+    }
 
     [Fact]
     public async Task Health_command_succeeds_only_while_the_service_runs()

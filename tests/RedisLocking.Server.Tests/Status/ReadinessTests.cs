@@ -29,7 +29,7 @@ public sealed class ReadinessTests
         var held = await service.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
 
         await redis.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
-        await Task.Delay(TimeSpan.FromSeconds(1.1)); // The service uses the result of an earlier probe for a second.
+        await Task.Delay(TimeSpan.FromSeconds(1.1)); // The service caches the result of a probe for one second.
 
         var renewal = service.Http.PutAsync(held.Lease);
         var probe = service.Http.GetAsync("/readyz");
@@ -45,12 +45,18 @@ public sealed class ReadinessTests
         await using var service = await TestService.StartAsync(redis, $"Metrics:Port={port}", TestService.ShortDeadline);
         using var metrics = new ServiceClient(new Uri($"http://127.0.0.1:{port}"));
         string[] lines = [];
-        Task UntilAsync(string line) =>
-            Eventually.BecomesTrueAsync(async () => (lines = (await metrics.GetAsync("/metrics")).Text.Split('\n')).Contains(line), line);
+        Task WaitForLineAsync(string line) => Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                var response = await metrics.GetAsync("/metrics");
+                lines = response.Text.Split('\n');
+                return lines.Contains(line);
+            },
+            line);
         await service.Http.GetAsync("/readyz");
 
-        await UntilAsync("redislocking_service_redis_up 1");
-        await UntilAsync($"redislocking_service_redis_memory_max_bytes{{server_address=\"{redis.Endpoint}\"}} 100000000");
+        await WaitForLineAsync("redislocking_service_redis_up 1");
+        await WaitForLineAsync($"redislocking_service_redis_memory_max_bytes{{server_address=\"{redis.Endpoint}\"}} 100000000");
         lines.ShouldContain(
             line => line.StartsWith($"redislocking_service_redis_memory_used_bytes{{server_address=\"{redis.Endpoint}\"}} ", StringComparison.Ordinal));
         lines.ShouldContain("redislocking_service_writes_refused_total 0");
@@ -58,6 +64,6 @@ public sealed class ReadinessTests
         lines.Where(line => line.StartsWith("redislocking_acquisitions_total", StringComparison.Ordinal)).ShouldAllBe(line => line.EndsWith(" 0"));
 
         await redis.KillAsync();
-        await UntilAsync("redislocking_service_redis_up 0");
+        await WaitForLineAsync("redislocking_service_redis_up 0");
     }
 }

@@ -8,6 +8,8 @@ namespace RedisLocking.Server.Tests.Stores;
 [Tier.Unit]
 public sealed class CleanupLimitTests : IDisposable
 {
+    private const int CleanupRetryingEventId = 20;
+
     private static readonly TimeSpan Ttl = TimeSpan.FromMinutes(10);
 
     private readonly FakeTimeProvider _time = new();
@@ -34,7 +36,7 @@ public sealed class CleanupLimitTests : IDisposable
         await _cleanups.StoppedAsync(CancellationToken.None);
 
         attempts.ShouldBe(2);
-        _log.CountEvent(20).ShouldBe(2);
+        _log.CountEvent(CleanupRetryingEventId).ShouldBe(2);
     }
 
     [Fact]

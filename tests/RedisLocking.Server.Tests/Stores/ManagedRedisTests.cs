@@ -25,7 +25,7 @@ public sealed class ManagedRedisTests
         (await service.Http.GetAsync("/readyz")).Status.ShouldBe(HttpStatusCode.OK);
         await Eventually.BecomesTrueAsync(
             async () => (await redis.InitialReplica.CliAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 1,
-            "it listens to other replicas on the new primary, without a request");
+            "the idle service has subscribed to events on the new primary");
         await ShouldServeAsync(service, acquired);
     }
 
@@ -33,7 +33,7 @@ public sealed class ManagedRedisTests
     [Tier.System]
     public async Task Leases_survive_password_rotation()
     {
-        await using var redis = await RedisServer.StartAsync(new RedisServerOptions { Password = "of the default user" });
+        await using var redis = await RedisServer.StartAsync(new RedisServerOptions { Password = "default user password" });
         using var password = await RotatingPassword.CreateAsync(redis);
         await using var service = await TestService.StartAsync(
             [$"Redis:ConnectionString={redis.Endpoint},user={RotatingPassword.User}", $"Redis:PasswordFile={password.FilePath}", .. TestService.LongDeadlines]);
@@ -43,7 +43,7 @@ public sealed class ManagedRedisTests
         {
             await password.RotateAsync();
             await Eventually.BecomesTrueAsync(
-                async () => (await redis.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1, "it has logged in again");
+                async () => (await redis.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1, "the service has reauthenticated");
             await ShouldServeAsync(service, acquired);
         }
     }

@@ -53,7 +53,12 @@ public sealed class OutageTests
         await redis.RestartAsync();
         ServiceResponse? acquired = null;
         await Eventually.BecomesTrueAsync(
-            async () => (acquired = await service.Http.PostAsync("/v1/locks/a")).Status == HttpStatusCode.Created, "locks are granted");
+            async () =>
+            {
+                acquired = await service.Http.PostAsync("/v1/locks/a");
+                return acquired.Status == HttpStatusCode.Created;
+            },
+            "the lock is acquired");
         await redis.CliAsync("FLUSHALL");
 
         (await service.Http.PostAsync("/v1/locks/a")).Token.ShouldBeGreaterThan(acquired!.Token);

@@ -20,23 +20,38 @@ internal sealed class MeteredService(TestService service, int port) : IAsyncDisp
     }
 
     /// <summary>Returns the series of a metric, keyed by their label values, such as <c>mutex expired</c>.</summary>
-    public async Task<Dictionary<string, double>> ReadAsync(string metric) => (await _metrics.GetAsync("/metrics")).Text.Split('\n')
-        .Where(line => line.Split('{', ' ')[0] == metric)
-        .ToDictionary(
-            line => string.Join(' ', line.Split('"').Where((_, index) => index % 2 == 1)),
-            line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
+    public async Task<Dictionary<string, double>> ReadAsync(string metric)
+    {
+        var response = await _metrics.GetAsync("/metrics");
+        return response.Text.Split('\n')
+            .Where(line => line.Split('{', ' ')[0] == metric)
+            .ToDictionary(GetLabelValues, line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
+
+        static string GetLabelValues(string line) => string.Join(' ', line.Split('"').Where((_, index) => index % 2 == 1));
+    }
 
     /// <summary>Sums a metric across instances and formats the nonzero series in order, such as <c>mutex expired=2, read forced=1</c>.</summary>
-    public static async Task<string> SumAsync(string metric, params MeteredService[] instances) => string.Join(", ", (await Task.WhenAll(instances.Select(instance => instance.ReadAsync(metric))))
-        .SelectMany(series => series).Where(series => series.Value != 0).GroupBy(series => series.Key)
-        .Select(same => $"{same.Key}={same.Sum(series => series.Value)}").Order(StringComparer.Ordinal));
+    public static async Task<string> SumAsync(string metric, params MeteredService[] instances)
+    {
+        var seriesByInstance = await Task.WhenAll(instances.Select(instance => instance.ReadAsync(metric)));
+        var sums = seriesByInstance
+            .SelectMany(series => series)
+            .Where(series => series.Value != 0)
+            .GroupBy(series => series.Key)
+            .Select(group => $"{group.Key}={group.Sum(series => series.Value)}")
+            .Order(StringComparer.Ordinal);
+        return string.Join(", ", sums);
+    }
 
     public static async Task ShouldSumToAsync(string expected, string metric, params MeteredService[] instances)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        string sum;
-        while ((sum = await SumAsync(metric, instances)) != expected && !timeout.IsCancellationRequested)
+        var sum = await SumAsync(metric, instances);
+        while (sum != expected && !timeout.IsCancellationRequested)
+        {
             await Task.Delay(100);
+            sum = await SumAsync(metric, instances);
+        }
         sum.ShouldBe(expected, metric);
     }
 

@@ -40,7 +40,7 @@ public sealed class MetricsAddressTests
     [InlineData("http://0.0.0.0:80", false)]
     [InlineData("http://[::]:80", false)]
     [InlineData("http://locks.example:80", false)]
-    public void IsWiderThanService_AllServiceAddressesAreRestricted_ReturnsTrue(string urls, bool isWider) =>
+    public void Metrics_port_is_wider_than_the_service_only_if_all_service_addresses_are_restricted(string urls, bool isWider) =>
         MetricsPort.IsWiderThanService(new ConfigurationBuilder().AddInMemoryCollection([new("urls", urls)]).Build(), 9090).ShouldBe(isWider);
 
     [Theory]

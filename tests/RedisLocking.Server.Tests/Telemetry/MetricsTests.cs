@@ -61,15 +61,15 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
     [InlineData("# TYPE a counter\na{b=\"c\"} 1\n", "")]
     [InlineData("a 1\n", "a has no TYPE")]
     [InlineData("# TYPE a counter\n# TYPE a counter\na 1\n", "two TYPEs")]
-    [InlineData("# TYPE a counter\na{b=c} 1\n", "is no sample")]
-    [InlineData("# TYPE a counter\na{b=\"c\"} 1\na{b=\"c\"} 2\n", "stands twice")]
-    [InlineData("# TYPE a histogram\na_bucket{le=\"1\"} 2\na_bucket{le=\"+Inf\"} 1\na_sum 1\na_count 1\n", "falls")]
+    [InlineData("# TYPE a counter\na{b=c} 1\n", "is not a sample")]
+    [InlineData("# TYPE a counter\na{b=\"c\"} 1\na{b=\"c\"} 2\n", "is a duplicate")]
+    [InlineData("# TYPE a histogram\na_bucket{le=\"1\"} 2\na_bucket{le=\"+Inf\"} 1\na_sum 1\na_count 1\n", "decreases")]
     [InlineData("# TYPE a counter\na 1", "line break")]
     public void Format_validator_detects_each_kind_of_error(string text, string expectedError) =>
         string.Join(' ', FindFormatErrors(text)).ShouldContain(expectedError);
 
     [Fact]
-    public void Collect_SeriesThatIsNoLongerObserved_IsLeftOut()
+    public void Series_that_is_no_longer_observed_is_omitted()
     {
         using var meter = new Meter("RedisLocking.Test.Observed");
         using var listener = new MetricListener([meter.Name]);
@@ -84,7 +84,7 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public void Write_EveryKindOfInstrument_ProducesTheExpectedText()
+    public void Every_instrument_type_is_written_in_the_Prometheus_text_format()
     {
         using var meter = new Meter("RedisLocking.Test");
         using var listener = new MetricListener(["RedisLocking.Test"]);
@@ -128,7 +128,7 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
     }
 
     [Fact]
-    public void Measure_SeriesLimitExceeded_UsesTheOverflowSeries()
+    public void Measurements_above_the_series_limit_use_the_overflow_series()
     {
         using var meter = new Meter("RedisLocking.Test.Many");
         using var listener = new MetricListener(["RedisLocking.Test.Many"]);
@@ -166,25 +166,25 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
 
             if (Sample().Match(line) is not { Success: true } sample)
             {
-                errors.Add($"'{line}' is no sample.");
+                errors.Add($"'{line}' is not a sample.");
                 continue;
             }
 
             var name = sample.Groups["name"].Value;
-            if (!types.ContainsKey(name)
-                && !types.Any(
-                    type => type.Value == "histogram"
-                        && name.StartsWith(type.Key, StringComparison.Ordinal)
-                        && name[type.Key.Length..] is "_bucket" or "_sum" or "_count"))
+            var isHistogramSeries = types.Any(
+                type => type.Value == "histogram"
+                    && name.StartsWith(type.Key, StringComparison.Ordinal)
+                    && name[type.Key.Length..] is "_bucket" or "_sum" or "_count");
+            if (!types.ContainsKey(name) && !isHistogramSeries)
                 errors.Add($"{name} has no TYPE.");
             if (!seen.Add(name + sample.Groups["labels"].Value))
-                errors.Add($"'{line}' stands twice.");
+                errors.Add($"'{line}' is a duplicate.");
             if (name.EndsWith("_bucket", StringComparison.Ordinal))
             {
                 var series = name + Bound().Replace(sample.Groups["labels"].Value, "");
                 var value = double.Parse(sample.Groups["value"].Value, CultureInfo.InvariantCulture);
                 if (buckets.TryGetValue(series, out var before) && value < before)
-                    errors.Add($"'{line}' falls.");
+                    errors.Add($"'{line}' decreases.");
                 buckets[series] = value;
             }
         }
@@ -192,7 +192,9 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
         return errors;
     }
 
-    [GeneratedRegex("""^(?<name>[a-zA-Z_:][a-zA-Z0-9_:]*)(?<labels>\{([a-zA-Z_][a-zA-Z0-9_]*="([^"\\]|\\["\\n])*",?)*\})? (?<value>[-+]?(\d+(\.\d+)?([eE][-+]?\d+)?|Inf)|NaN)$""")]
+    [GeneratedRegex(
+        """^(?<name>[a-zA-Z_:][a-zA-Z0-9_:]*)(?<labels>\{([a-zA-Z_][a-zA-Z0-9_]*="([^"\\]|\\["\\n])*",?)*\})? """
+        + """(?<value>[-+]?(\d+(\.\d+)?([eE][-+]?\d+)?|Inf)|NaN)$""")]
     private static partial Regex Sample();
 
     [GeneratedRegex("""le="[^"]*",?""")]

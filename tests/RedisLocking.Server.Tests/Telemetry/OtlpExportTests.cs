@@ -47,7 +47,7 @@ public sealed class OtlpExportTests
             ]))
         {
             using var client = service.Http.With(key.Key);
-            handle = (await client.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "key-of-mine")))["lease"];
+            handle = (await client.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "secret-key")))["lease"];
             (await client.PutAsync($"/v1/leases/{handle}")).Status.ShouldBe(HttpStatusCode.OK);
             (await client.PutAsync($"/V1/LEASES/{handle}")).Status.ShouldBe(HttpStatusCode.OK);
             (await client.PutAsync($"/v1/%6Ceases/{handle}")).Status.ShouldBe(HttpStatusCode.OK);
@@ -59,7 +59,7 @@ public sealed class OtlpExportTests
         var paths = receiver.Spans.Where(span => span["http.route"].Contains("{lease}")).Select(span => span["url.path"]).ToList();
         paths.ShouldContain("/V1/LEASES/*");
         paths.Count.ShouldBeGreaterThanOrEqualTo(4);
-        foreach (var secret in new[] { handle, key.Key, key.Hash, "key-of-mine" })
+        foreach (var secret in new[] { handle, key.Key, key.Hash, "secret-key" })
             receiver.BodiesAt("/v1/traces").Concat(receiver.BodiesAt("/v1/metrics")).Count(body => body.AsSpan().IndexOf(Encoding.UTF8.GetBytes(secret)) >= 0)
                 .ShouldBe(0);
     }

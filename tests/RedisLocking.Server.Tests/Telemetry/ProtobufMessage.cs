@@ -7,6 +7,11 @@ namespace RedisLocking.Server.Tests.Telemetry;
 /// <summary>Parses the fields of a protobuf message without a schema.</summary>
 internal sealed class ProtobufMessage
 {
+    private const ulong VarintWireType = 0;
+    private const ulong Fixed64WireType = 1;
+    private const ulong LengthDelimitedWireType = 2;
+    private const ulong Fixed32WireType = 5;
+
     private readonly List<(int Number, object Value)> _fields = [];
 
     /// <summary>Gets the only field of a <c>oneof</c> message as a string.</summary>
@@ -18,15 +23,10 @@ internal sealed class ProtobufMessage
         var message = new ProtobufMessage();
         while (!bytes.IsEmpty)
         {
+            // The lowest three bits of a tag are the wire type, and the other bits are the field number.
             var tag = ReadNumber(ref bytes);
-            message._fields.Add(((int)(tag >> 3), (tag & 7) switch
-            {
-                0 => ReadNumber(ref bytes),
-                1 => BinaryPrimitives.ReadUInt64LittleEndian(Take(ref bytes, 8)),
-                2 => Take(ref bytes, (int)ReadNumber(ref bytes)).ToArray(),
-                5 => BinaryPrimitives.ReadUInt32LittleEndian(Take(ref bytes, 4)),
-                var other => throw new FormatException($"Wire type {other}."),
-            }));
+            var value = ReadValue(ref bytes, wireType: tag & 7);
+            message._fields.Add(((int)(tag >> 3), value));
         }
 
         return message;
@@ -35,6 +35,24 @@ internal sealed class ProtobufMessage
     public IEnumerable<ProtobufMessage> Messages(int number) => _fields.Where(field => field.Number == number).Select(field => Read((byte[])field.Value));
 
     public string Text(int number) => Encoding.UTF8.GetString((byte[])_fields.Single(field => field.Number == number).Value);
+
+    private static object ReadValue(ref ReadOnlySpan<byte> bytes, ulong wireType)
+    {
+        switch (wireType)
+        {
+            case VarintWireType:
+                return ReadNumber(ref bytes);
+            case Fixed64WireType:
+                return BinaryPrimitives.ReadUInt64LittleEndian(Take(ref bytes, sizeof(ulong)));
+            case LengthDelimitedWireType:
+                var length = (int)ReadNumber(ref bytes);
+                return Take(ref bytes, length).ToArray();
+            case Fixed32WireType:
+                return BinaryPrimitives.ReadUInt32LittleEndian(Take(ref bytes, sizeof(uint)));
+            default:
+                throw new FormatException($"Wire type {wireType} is not supported.");
+        }
+    }
 
     private static ulong ReadNumber(ref ReadOnlySpan<byte> bytes)
     {

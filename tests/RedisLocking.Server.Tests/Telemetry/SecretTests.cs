@@ -29,7 +29,7 @@ public sealed class SecretTests
             await app.StartAsync().WithTestTimeout();
             using var open = new ServiceClient(new Uri(app.Urls.First()));
             using var client = open.With(key.Key);
-            var acquired = await client.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "key-of-mine"));
+            var acquired = await client.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "secret-key"));
             await client.PutAsync(acquired.Lease);
             await client.PutAsync(acquired.Lease + "x");
             await client.DeleteAsync("/v1/locks/a");
@@ -40,7 +40,7 @@ public sealed class SecretTests
             recorded.Lines.ShouldContain(line => line.Contains("force-released lock 'a'", StringComparison.Ordinal));
             recorded.Lines.ShouldContain(line => line.Contains("RequestPath:/v1/leases/*", StringComparison.Ordinal));
             recorded.Lines.ShouldAllBe(
-                line => !line.Contains(acquired["lease"]) && !line.Contains(key.Key) && !line.Contains(key.Hash) && !line.Contains("key-of-mine"));
+                line => !line.Contains(acquired["lease"]) && !line.Contains(key.Key) && !line.Contains(key.Hash) && !line.Contains("secret-key"));
         }
     }
 
@@ -49,7 +49,7 @@ public sealed class SecretTests
     [InlineData("/v1/leases/AbC-9/value", "/v1/leases/*")]
     [InlineData("/V1/Leases/AbC-9", "/V1/Leases/*")]
     [InlineData("/v1/locks/a", "/v1/locks/a")]
-    public void OnEnd_RequestSpan_RedactsTheLeaseHandle(string path, string expected)
+    public void Lease_handle_is_redacted_from_the_path_of_a_request_span(string path, string expected)
     {
         using var span = new Activity("request");
         span.SetTag("url.path", path);

@@ -74,7 +74,8 @@ public sealed class TransactionBadInputTests
     {
         await using var service = await TestService.StartAsync();
 
-        var response = await PostAsync(service, Then(Enumerable.Range(0, operations).Select(index => $$$"""{"op":"put","key":"{{{index}}}","value":{{{index}}}}""")));
+        var puts = Enumerable.Range(0, operations).Select(index => $$$"""{"op":"put","key":"{{{index}}}","value":{{{index}}}}""");
+        var response = await PostAsync(service, Then(puts));
 
         response.Status.ShouldBe(expected);
         if (expected == HttpStatusCode.BadRequest)
@@ -104,7 +105,8 @@ public sealed class TransactionBadInputTests
         await using var service = await TestService.StartAsync();
         var text = new string('a', bytes - 2);
 
-        (await PostAsync(service, Then(Enumerable.Range(0, values).Select(key => $$"""{"op":"put","key":"{{key}}","value":"{{text}}"}""")))).Status
+        var puts = Enumerable.Range(0, values).Select(key => $$"""{"op":"put","key":"{{key}}","value":"{{text}}"}""");
+        (await PostAsync(service, Then(puts))).Status
             .ShouldBe(expected);
     }
 

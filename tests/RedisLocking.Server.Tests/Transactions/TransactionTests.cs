@@ -13,7 +13,7 @@ public sealed class TransactionTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task If_all_comparisons_hold_Then_is_executed_and_otherwise_Else(string store)
+    public async Task Transaction_runs_Then_if_all_comparisons_succeed_and_Else_otherwise(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         await service.Http.PutAsync("/v1/kv/stock:7", 1, ("If-None-Match", "*"));
@@ -24,7 +24,12 @@ public sealed class TransactionTests(RedisServerFixture redis)
                 new { target = "value", key = "stock:7", @operator = "greater", operand = 0 },
                 new { target = "version", key = "sale:42", @operator = "equal", operand = 0 },
             },
-            then = new object[] { new { op = "put", key = "sale:42", value = "sold" }, new { op = "put", key = "stock:7", value = 0 }, new { op = "get", key = "sale:42" } },
+            then = new object[]
+            {
+                new { op = "put", key = "sale:42", value = "sold" },
+                new { op = "put", key = "stock:7", value = 0 },
+                new { op = "get", key = "sale:42" },
+            },
             @else = new object[] { new { op = "get", key = "stock:7" }, new { op = "get", key = "nothing" } },
         };
 
@@ -34,9 +39,8 @@ public sealed class TransactionTests(RedisServerFixture redis)
         var revision = sold.Json.GetProperty("revision").GetInt64();
         Results(sold)[0].ToString()
             .ShouldBe($$$"""{"op":"put","key":"sale:42","version":{{{revision}}},"createRevision":{{{revision}}},"modifyRevision":{{{revision}}}}""");
-        Results(sold)[2].ToString()
-            .ShouldBe(
-                $$$"""{"op":"get","key":"sale:42","entry":{"value":"sold","version":{{{revision}}},"createRevision":{{{revision}}},"modifyRevision":{{{revision}}}}}""");
+        var entry = $$$"""{"value":"sold","version":{{{revision}}},"createRevision":{{{revision}}},"modifyRevision":{{{revision}}}}""";
+        Results(sold)[2].ToString().ShouldBe($$$"""{"op":"get","key":"sale:42","entry":{{{entry}}}}""");
 
         var rejected = await service.Http.PostAsync("/v1/kv", sale);
         rejected["succeeded"].ShouldBe("False");
@@ -91,7 +95,15 @@ public sealed class TransactionTests(RedisServerFixture redis)
             then = new object[]
             {
                 new { op = "put", key = "c", value = 1 },
-                new { op = "transaction", transaction = new { compare = new[] { new { target = "value", key = "a", @operator = "less", operand = 3 } }, then = new[] { new { op = "get", key = "a" } } } },
+                new
+                {
+                    op = "transaction",
+                    transaction = new
+                    {
+                        compare = new[] { new { target = "value", key = "a", @operator = "less", operand = 3 } },
+                        then = new[] { new { op = "get", key = "a" } },
+                    },
+                },
             },
         });
 

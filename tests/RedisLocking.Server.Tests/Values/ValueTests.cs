@@ -17,7 +17,7 @@ public sealed class ValueTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public async Task A_value_is_created_read_changed_and_deleted_by_its_version(string store)
+    public async Task Value_is_created_read_updated_and_deleted_with_version_preconditions(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var http = service.Http;
