@@ -31,7 +31,9 @@ public sealed partial class DockerfileTests(ChartTools tools)
         FinalStage.ShouldContain($"EXPOSE {ports.First()["containerPort"]}");
     }
 
-    private static IEnumerable<string> Programs() => FinalStage.Select(line => Program().Match(line)).Where(match => match.Success)
+    private static IEnumerable<string> Programs() => FinalStage
+        .Select(line => Program().Match(line))
+        .Where(match => match.Success)
         .Select(match => string.Join(' ', match.Groups[1].Value.Split(", ").Select(part => part.Trim('"'))));
 
     [GeneratedRegex(@"(?:CMD|ENTRYPOINT) \[(.+)\]$")]

@@ -68,13 +68,13 @@ internal sealed record Installation(string Values, params string[] ExistingSecre
               auth: { existingSecret: credentials, connectionStringKey: connection }
               ports: [6379]
             """, "credentials/connection"),
-        ["Secrets of one's own"] = new("""
+        ["existing Secrets"] = new("""
             redis:
               auth: { existingSecret: redis-auth, passwordKey: pass }
             apiKeys: { existingSecret: keys, existingSecretKey: file.json }
             test: { existingSecret: a-key, existingSecretKey: plain }
             """, "redis-auth/pass", "keys/file.json", "a-key/plain"),
-        ["keys of one's own, and none to test with"] = new("""
+        ["custom keys without a test key"] = new("""
             apiKeys:
               generateAdmin: false
               keys:
@@ -84,7 +84,7 @@ internal sealed record Installation(string Values, params string[] ExistingSecre
             podDisruptionBudget: { enabled: false }
             redis: { persistence: { enabled: false } }
             apiKeys: { allowAnonymous: true }
-            serviceAccount: { create: false, name: somebody }
+            serviceAccount: { create: false, name: existing-account }
             metrics: { enabled: false }
             networkPolicy: { enabled: false }
             """),
@@ -122,12 +122,19 @@ internal sealed record Installation(string Values, params string[] ExistingSecre
           maxMemory: 1gb
           persistence: { size: 8Gi, storageClass: fast, accessModes: [ReadWriteOncePod], annotations: { a/b: c } }
           resources: { requests: { cpu: 1, memory: 2Gi }, limits: { memory: 2Gi } }
-          podSecurityContext: { runAsUser: 1001, runAsGroup: 1001, fsGroup: 1001, fsGroupChangePolicy: Always, seccompProfile: { type: Localhost, localhostProfile: redis.json } }
+          podSecurityContext:
+            runAsUser: 1001
+            runAsGroup: 1001
+            fsGroup: 1001
+            fsGroupChangePolicy: Always
+            seccompProfile: { type: Localhost, localhostProfile: redis.json }
           podLabels: { tier: data }
           podAnnotations: { a/b: c }
           nodeSelector: { disk: ssd }
           tolerations: [{ key: data, operator: Exists, effect: NoSchedule }]
-          affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: [{ key: a, operator: Exists }] }] } } }
+          affinity:
+            nodeAffinity:
+              requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: [{ key: a, operator: Exists }] }] }
           priorityClassName: high
         locks: { keyPrefix: shop, ttl: "00:01:00", operationDeadline: "00:00:03", restartHoldOff: "00:10:00" }
         limits: { maxWait: "00:02:00", maxWaiting: 50000, requestsPerSecond: 1000000 }
@@ -175,7 +182,9 @@ internal sealed record Installation(string Values, params string[] ExistingSecre
         podAnnotations: { a/b: c }
         nodeSelector: { zone: a }
         tolerations: [{ key: locks, operator: Equal, value: "yes", effect: NoExecute, tolerationSeconds: 30 }]
-        affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, podAffinityTerm: { topologyKey: kubernetes.io/hostname } }] } }
+        affinity:
+          podAntiAffinity:
+            preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, podAffinityTerm: { topologyKey: kubernetes.io/hostname } }]
         priorityClassName: high
         topologySpreadConstraints:
           - maxSkew: 2

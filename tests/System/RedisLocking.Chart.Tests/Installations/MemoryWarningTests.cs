@@ -2,7 +2,9 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Installations;
 
-/// <summary>A memory limit that is too small for the waiters is a warning rather than an error, so existing installations can be upgraded.</summary>
+/// <summary>
+/// Tests that a memory limit that is too small for the waiters causes a warning instead of an error, so that existing installations can be upgraded.
+/// </summary>
 public sealed class MemoryWarningTests(ChartTools tools)
 {
     [Theory]

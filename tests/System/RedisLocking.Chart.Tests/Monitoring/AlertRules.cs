@@ -7,9 +7,15 @@ namespace RedisLocking.Chart.Tests.Monitoring;
 internal static class AlertRules
 {
     /// <summary>Returns the rule file for Prometheus. The operator writes a PrometheusRule's spec to a file unchanged, and JSON is valid YAML.</summary>
-    public static string GetRuleFile(RenderedChart chart) => chart.OfKind("PrometheusRule").SingleOrDefault() is { } rule
-        ? rule.Spec!.ToJsonString()
-        : chart.OfKind("ConfigMap").Single(map => map.Name.EndsWith("-alerts", StringComparison.Ordinal)).Data["redis-locking.rules.yaml"];
+    public static string GetRuleFile(RenderedChart chart)
+    {
+        var rule = chart.OfKind("PrometheusRule").SingleOrDefault();
+        if (rule is not null)
+            return rule.Spec!.ToJsonString();
+
+        var configMap = chart.OfKind("ConfigMap").Single(map => map.Name.EndsWith("-alerts", StringComparison.Ordinal));
+        return configMap.Data["redis-locking.rules.yaml"];
+    }
 
     public static Dictionary<string, JsonNode> ByName(RenderedChart chart) =>
         chart.OfKind("PrometheusRule").Single().Spec!["groups"].Items().Single()["rules"].Items().ToDictionary(rule => rule.Text("alert")!);

@@ -19,14 +19,17 @@ internal static partial class Dashboard
     /// <summary>Returns the metrics in an expression, each with its label matchers and grouping labels.</summary>
     public static IEnumerable<MetricReference> Read(string expression)
     {
-        var by = By().Matches(expression).SelectMany(match => match.Groups[1].Value.Split(", ")).Where(label => label != "le").ToList();
+        var groupingLabels = GroupingRegex().Matches(expression)
+            .SelectMany(match => match.Groups[1].Value.Split(", "))
+            .Where(label => label != "le")
+            .ToList();
         return Selector().Matches(expression).Select(selector => new MetricReference(
             selector.Groups["metric"].Value,
             Condition().Matches(selector.Groups["conditions"].Value).Select(condition => (condition.Groups[1].Value, condition.Groups[2].Value)).ToList(),
-            by));
+            groupingLabels));
     }
 
-    public static IEnumerable<string> GetLabels(string legend) => Label().Matches(legend).Select(match => match.Groups[1].Value);
+    public static IEnumerable<string> GetLabels(string legend) => LabelRegex().Matches(legend).Select(match => match.Groups[1].Value);
 
     [GeneratedRegex("""(?<metric>[a-z_]+)\{(?<conditions>(?:[^}"]|"[^"]*")*)\}""")]
     private static partial Regex Selector();
@@ -35,10 +38,10 @@ internal static partial class Dashboard
     private static partial Regex Condition();
 
     [GeneratedRegex(@"by \(([^)]+)\)")]
-    private static partial Regex By();
+    private static partial Regex GroupingRegex();
 
     [GeneratedRegex(@"\{\{([a-z_]+)\}\}")]
-    private static partial Regex Label();
+    private static partial Regex LabelRegex();
 }
 
 /// <summary>Represents a metric that a query uses, with its label matchers and grouping labels.</summary>

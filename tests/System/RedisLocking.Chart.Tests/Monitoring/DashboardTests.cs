@@ -50,7 +50,7 @@ public sealed class DashboardTests(ChartTools tools)
     [Fact]
     public void Grafana_variables_use_the_same_metrics_as_the_queries()
     {
-        var metrics = Dashboard.Queries.SelectMany(query => Dashboard.Read(query.Expression)).Select(references => references.Metric).ToHashSet();
+        var metrics = Dashboard.Queries.SelectMany(query => Dashboard.Read(query.Expression)).Select(reference => reference.Metric).ToHashSet();
 
         Dashboard.Json["templating"]!["list"].Items().Where(variable => variable.Text("type") == "query")
             .Select(variable => variable.Text("definition")!.Split('(', '{', ',')[1]).ShouldBeSubsetOf(metrics);
@@ -107,8 +107,11 @@ public sealed class DashboardTests(ChartTools tools)
 
         var page = "";
         await Eventually.BecomesTrueAsync(
-            async () => (page = await http.GetStringAsync(new Uri($"http://127.0.0.1:{metrics}/metrics")))
-                .Contains("redis_memory_used", StringComparison.Ordinal),
+            async () =>
+            {
+                page = await http.GetStringAsync(new Uri($"http://127.0.0.1:{metrics}/metrics"));
+                return page.Contains("redis_memory_used", StringComparison.Ordinal);
+            },
             "the service has measured the memory of Redis");
         return page;
     }

@@ -17,11 +17,13 @@ internal sealed partial class ExportedMetrics(string page)
     {
         if (!_series.Contains(reference.Metric))
             return [$"there is no metric {reference.Metric}; there are {string.Join(", ", _series.Select(metric => metric.Key))}"];
-        var missing = reference.By.Except(ScrapeLabels).Where(label => !_series[reference.Metric].Any(series => series.ContainsKey(label)))
+        var allSeries = _series[reference.Metric];
+        var missing = reference.By
+            .Except(ScrapeLabels)
+            .Where(label => !allSeries.Any(series => series.ContainsKey(label)))
             .Select(label => $"{reference.Metric} has no label {label}");
-        return _series[reference.Metric].Any(series => reference.Conditions.All(condition => series.GetValueOrDefault(condition.Label) == condition.Value))
-            ? missing
-            : [.. missing, $"{reference.Metric} is never {string.Join(" and ", reference.Conditions)}"];
+        var hasMatch = allSeries.Any(series => reference.Conditions.All(condition => series.GetValueOrDefault(condition.Label) == condition.Value));
+        return hasMatch ? missing : [.. missing, $"{reference.Metric} is never {string.Join(" and ", reference.Conditions)}"];
     }
 
     [GeneratedRegex("""^([a-z_]+)(?:\{(.*)\})? \S+$""", RegexOptions.Multiline)]

@@ -10,8 +10,12 @@ public sealed class FiringTests(WatchedCluster cluster) : IClassFixture<WatchedC
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task An_incident_fires_its_alerts_and_no_others(string incident) =>
-        (await (await cluster.IncidentRuns[incident]).FiredAsync()).ShouldBe(Incidents.All[incident].Alerts, ignoreOrder: true);
+    public async Task Incident_fires_its_alerts_and_no_others(string incident)
+    {
+        var installation = await cluster.IncidentRuns[incident];
+
+        (await installation.FiredAsync()).ShouldBe(Incidents.All[incident].Alerts, ignoreOrder: true);
+    }
 
     [Fact]
     public async Task Idle_installation_fires_no_alert_during_startup_or_a_rolling_restart()

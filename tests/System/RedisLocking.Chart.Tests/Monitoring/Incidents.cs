@@ -12,10 +12,11 @@ internal sealed record Incident(Func<WatchedInstallation, Task> RunAsync, params
     /// <summary>Gets additional values for <c>metrics.alerts</c>.</summary>
     public string Values { get; init; } = "";
 
-    /// <summary>Gets whether Prometheus scrapes the first service instance from the time it starts.</summary>
+    /// <summary>Gets a value indicating whether Prometheus scrapes the first service instance from the time it starts.</summary>
     public bool IsScraped { get; init; } = true;
 }
 
+/// <summary>Defines the incidents that <see cref="FiringTests"/> simulates.</summary>
 internal static class Incidents
 {
     public static readonly Dictionary<string, Incident> All = new()
@@ -112,8 +113,10 @@ internal static class Incidents
         async Task WaitAsync(int number)
         {
             while (true)
-                (await locks.SendAsync(HttpMethod.Post, "/v1/locks/a", new { wait = $"{40 + number}s" }, cancellationToken: cancellation.Token)).Status
-                    .ShouldBe(HttpStatusCode.Conflict);
+            {
+                var response = await locks.SendAsync(HttpMethod.Post, "/v1/locks/a", new { wait = $"{40 + number}s" }, cancellationToken: cancellation.Token);
+                response.Status.ShouldBe(HttpStatusCode.Conflict);
+            }
         }
     }
 

@@ -31,7 +31,8 @@ internal sealed partial class Prometheus : IAsyncDisposable
     public async Task StartAsync()
     {
         await File.WriteAllTextAsync(Path.Combine(_folder, "prometheus.yml"), Configuration);
-        var process = _process = ServerProcess.Start(_folder, "prometheus", "--web.enable-lifecycle", $"--web.listen-address={_http.BaseAddress!.Authority}");
+        var process = ServerProcess.Start(_folder, "prometheus", "--web.enable-lifecycle", $"--web.listen-address={_http.BaseAddress!.Authority}");
+        _process = process;
         await Eventually.BecomesTrueAsync(() => process.HasExited || process.Log.Contains("Server is ready", StringComparison.Ordinal), "Prometheus is ready");
         process.HasExited.ShouldBeFalse($"Prometheus exited. 'tests/run.sh install alerts' installs it.\n{process.Log}");
     }

@@ -63,8 +63,12 @@ public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
 
         // Simulate the kubelet's probes for as long as the slowest rule needs to fire.
         var watched = Task.WhenAll([.. IncidentRuns.Values, Task.Delay(TimeSpan.FromSeconds(11 * Prometheus.SecondsPerMinute))]);
-        while (await Task.WhenAny(watched, Task.Delay(TimeSpan.FromSeconds(1))) != watched)
+        while (true)
         {
+            var completed = await Task.WhenAny(watched, Task.Delay(TimeSpan.FromSeconds(1)));
+            if (completed == watched)
+                break;
+
             await idle.SendAsync(HttpMethod.Get, "/readyz");
             (await idle.SendAsync(HttpMethod.Get, "/healthz", server: 1)).Status.ShouldBe(HttpStatusCode.OK);
         }

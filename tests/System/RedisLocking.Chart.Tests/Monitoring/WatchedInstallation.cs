@@ -31,7 +31,9 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
     public static async Task<WatchedInstallation> CreateAsync(ChartTools tools, Prometheus prometheus, string release, string alerts)
     {
         var redis = await RedisServer.StartAsync();
-        var values = $$"""{ store: external, externalRedis: { hosts: ["{{redis.Endpoint}}"] }, drainDelaySeconds: 1, metrics: { alerts: { enabled: true, {{alerts}} } } }""";
+        var values = $$"""
+            { store: external, externalRedis: { hosts: ["{{redis.Endpoint}}"] }, drainDelaySeconds: 1, metrics: { alerts: { enabled: true, {{alerts}} } } }
+            """;
         var installation = new WatchedInstallation(release, await tools.RenderAsync(values, release: release), redis, prometheus);
         Directory.CreateDirectory(Path.GetDirectoryName(installation.KeysFile)!);
         await File.WriteAllTextAsync(installation.KeysFile, installation.Keys["keys.json"]);
@@ -53,7 +55,12 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
         environment["Metrics__Port"] = $"{metricsPort}";
         var process = ServerProcess.Start(
             Directory.CreateDirectory(Path.Combine(_folder, $"{port}")).FullName,
-            ["env", .. environment.Select(variable => $"{variable.Key}={variable.Value.Replace("/etc/redis-locking", _folder)}"), "dotnet", Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll")]);
+            [
+                "env",
+                .. environment.Select(variable => $"{variable.Key}={variable.Value.Replace("/etc/redis-locking", _folder)}"),
+                "dotnet",
+                Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll"),
+            ]);
         _pods.Add(new Pod(process, port, metricsPort));
         if (isScraped)
             Scrape();
@@ -102,10 +109,13 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
         await prometheus.UntilAsync($"ALERTS{{{Alerts}, alertname='RedisLocking{alert}', redislocking_reason='{reason}'}}");
         return (await prometheus.GetAsync("alerts"))["alerts"].Items().Single(IsMatch)["annotations"].Text("summary")!;
 
-        bool IsMatch(JsonNode candidate) => candidate["labels"] is var labels
-            && labels.Text("installation") == $"{release}-redis-locking"
-            && labels.Text("alertname") == $"RedisLocking{alert}"
-            && (labels.Text("redislocking_reason") ?? "") == reason;
+        bool IsMatch(JsonNode candidate)
+        {
+            var labels = candidate["labels"];
+            return labels.Text("installation") == $"{release}-redis-locking"
+                && labels.Text("alertname") == $"RedisLocking{alert}"
+                && (labels.Text("redislocking_reason") ?? "") == reason;
+        }
     }
 
     public Task UntilResolvedAsync(string alert) => prometheus.UntilAsync($"absent(ALERTS{{{Alerts}, alertname='RedisLocking{alert}'}})");

@@ -49,9 +49,12 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
     {
         foreach (var (name, text) in chart.Get("ConfigMap", "locks-redis-locking-redis").Data)
         {
-            await File.WriteAllTextAsync(Path.Combine(_folder, name), text
-                .Replace("/etc/redis/", $"{_folder}/").Replace("/run/redis/redis.conf", $"{_folder}/run.conf")
-                .Replace("dir /data", $"dir {_folder}").Replace("port 6379", $"port 0\nunixsocket {Socket}"));
+            var localText = text
+                .Replace("/etc/redis/", $"{_folder}/")
+                .Replace("/run/redis/redis.conf", $"{_folder}/run.conf")
+                .Replace("dir /data", $"dir {_folder}")
+                .Replace("port 6379", $"port 0\nunixsocket {Socket}");
+            await File.WriteAllTextAsync(Path.Combine(_folder, name), localText);
         }
         var command = container.Json["command"].Items().Select(part => part.ToString().Replace("/etc/redis/", $"{_folder}/")).ToList();
         var start = new ProcessStartInfo(Path.Combine(tools.Image.Folder, command[0]), command[1..]) { RedirectStandardOutput = true };

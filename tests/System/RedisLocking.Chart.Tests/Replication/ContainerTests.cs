@@ -21,7 +21,7 @@ public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
 
         // The only child is the script's background process. Redis briefly forks another child when it rewrites its append-only file.
         var redis = (await ChildrenAsync($"{Pods[1].Redis.Id}", "pid")).Single();
-        await UntilAsync(async () => await ChildrenAsync(redis, "state") is [not "Z"], "Redis has one child, which is no zombie");
+        await UntilAsync(async () => await ChildrenAsync(redis, "state") is [not "Z"], "Redis has one child, which isn't a zombie");
         Pods[1].Redis.Log.ShouldNotContain("unmatched pid");
         Pods[1].Redis.Log.ShouldNotContain(HairpinWarning);
     }

@@ -11,7 +11,8 @@ public sealed class FullRestartTests(ChartTools tools) : RunningChart(tools)
         await InstallAsync();
         await Pods[0].KillAsync();
         await Client.StoreAndAcquireAsync();
-        var primary = await Pods[1].ReportsAsync("role:master") ? Pods[1] : Pods[2];
+        var isPod1Primary = await Pods[1].ReportsAsync("role:master");
+        var primary = isPod1Primary ? Pods[1] : Pods[2];
         foreach (var pod in Pods.Skip(1))
             await UntilLoggedAsync(pod.Sentinel, "+switch-master");
         await KillPodsAsync();
@@ -31,7 +32,7 @@ public sealed class FullRestartTests(ChartTools tools) : RunningChart(tools)
     {
         await InstallAsync();
         (await Pods[0].RunCliAsync("set", "last", "1")).ShouldBe("OK\n");
-        await UntilAsync(async () => await Pods[2].RunCliAsync("get", "last") == "1\n", "pod 2 has everything");
+        await UntilAsync(async () => await Pods[2].RunCliAsync("get", "last") == "1\n", "pod 2 has replicated the last write");
         await KillPodsAsync();
         Directory.Delete(Pods[0].Volume, recursive: true);
 

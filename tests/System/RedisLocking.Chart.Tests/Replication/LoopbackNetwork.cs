@@ -27,10 +27,13 @@ internal sealed partial class LoopbackNetwork
     public string WithPorts(string text) => Port().Replace(text, port => $"{(port.Value == "6379" ? RedisPort : SentinelPort)}");
 
     /// <summary>Replaces the names and ports in a connection string.</summary>
-    public string Resolve(string text) =>
-        WithPorts(
-            Addresses.Index().Aggregate(text, (resolved, member) => resolved.Replace($"{Name}-node-{member.Index}:", $"{member.Item}:"))
-                .Replace($"{Name}:", $"{Addresses[0]}:"));
+    public string Resolve(string text)
+    {
+        foreach (var (index, address) in Addresses.Index())
+            text = text.Replace($"{Name}-node-{index}:", $"{address}:");
+
+        return WithPorts(text.Replace($"{Name}:", $"{Addresses[0]}:"));
+    }
 
     [GeneratedRegex(@"\b2?6379\b")]
     private static partial Regex Port();

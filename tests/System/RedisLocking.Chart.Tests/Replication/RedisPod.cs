@@ -15,7 +15,9 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
 
     public string Address => network.Addresses[ordinal % network.Addresses.Count];
 
-    /// <summary>Gets or sets whether each container has its own PID namespace, in which it adopts all orphans. Such a pod can only be killed.</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether each container has its own PID namespace, in which it adopts all orphans. Such a pod can only be killed.
+    /// </summary>
     public bool HasNamespaces { get; set; }
 
     public string Volume => Path.Combine(folder, "volume");
@@ -36,9 +38,11 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
         foreach (var directory in new[] { Volume, Files, Path.Combine(folder, "memory") })
             Directory.CreateDirectory(directory);
         foreach (var (name, text) in chart.Get("ConfigMap", LoopbackNetwork.Name).Data)
-            await File.WriteAllTextAsync(
-                Path.Combine(Files, name),
-                Localize(edit?.Invoke(text) ?? text) + (name.EndsWith(".conf", StringComparison.Ordinal) ? $"\nbind {Address}\n" : ""));
+        {
+            var edited = edit?.Invoke(text) ?? text;
+            var bindDirective = name.EndsWith(".conf", StringComparison.Ordinal) ? $"\nbind {Address}\n" : "";
+            await File.WriteAllTextAsync(Path.Combine(Files, name), Localize(edited) + bindDirective);
+        }
         await File.WriteAllTextAsync(Path.Combine(Files, "getent.sh"), edit?.Invoke(network.Getent) ?? network.Getent);
         (await Command.RunAsync("install", [Path.Combine(Files, "getent.sh"), Path.Combine(Files, "getent")])).ExitCode.ShouldBe(0);
 
@@ -51,7 +55,8 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
                 [
                     .. HasNamespaces ? AsFirstProcess : [],
                     "env", $"HOSTNAME={LoopbackNetwork.Name}-{ordinal}", $"PATH={Files}:{image.Folder}",
-                    $"{container.Environment.Single().Text("name")}={Password}", .. container.Json["command"].Items().Select(part => Localize(part.ToString())),
+                    $"{container.Environment.Single().Text("name")}={Password}",
+                    .. container.Json["command"].Items().Select(part => Localize(part.ToString())),
                 ]));
         }
     }
@@ -67,9 +72,17 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
         await Task.WhenAll(_running.Values.Select(entry => entry.Process.KillAsync()));
     }
 
-    public void Pause() => _running.Values.ToList().ForEach(entry => entry.Process.Pause());
+    public void Pause()
+    {
+        foreach (var (_, process) in _running.Values)
+            process.Pause();
+    }
 
-    public void Resume() => _running.Values.ToList().ForEach(entry => entry.Process.Resume());
+    public void Resume()
+    {
+        foreach (var (_, process) in _running.Values)
+            process.Resume();
+    }
 
     public async Task<bool> IsReadyAsync()
     {
@@ -77,13 +90,15 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
         {
             var probe = container.Json["readinessProbe"]!["exec"]!["command"].Items()
                 .Select(part => network.WithPorts(part.ToString().Replace("redis-cli", $"redis-cli -h {Address} -p 6379"))).ToList();
-            if ((await RunAsync(probe[0], probe[1..])).ExitCode != 0)
+            var result = await RunAsync(probe[0], probe[1..]);
+            if (result.ExitCode != 0)
                 return false;
         }
         return true;
     }
 
-    public async Task<bool> ReportsAsync(string line) => (await RunCliAsync("info", "replication")).Contains($"\n{line}\r", StringComparison.Ordinal);
+    public async Task<bool> ReportsAsync(string line) =>
+        (await RunCliAsync("info", "replication")).Contains($"\n{line}\r", StringComparison.Ordinal);
 
     public async Task<string> RunCliAsync(params string[] command) =>
         (await RunAsync("redis-cli", ["-h", Address, "-p", $"{network.RedisPort}", .. command])).Output;

@@ -55,10 +55,11 @@ public abstract class RunningChart : IAsyncLifetime
         WaitTimeout);
 
     private protected static Task UntilLoggedAsync(ServerProcess process, string text) =>
-        UntilAsync(() => Task.FromResult(process.Log.Contains(text, StringComparison.Ordinal)), $"the log says '{text}'");
+        UntilAsync(() => Task.FromResult(process.Log.Contains(text, StringComparison.Ordinal)), $"the log contains '{text}'");
 
     private protected static Task UntilReadyAsync(params IEnumerable<RedisPod> pods) => Task.WhenAll(pods.Select(pod => UntilAsync(
-        async () => await pod.IsReadyAsync() && !await pod.ReportsAsync("slave_priority:0"), $"the pod at {pod.Address} is ready and can be promoted")));
+        async () => await pod.IsReadyAsync() && !await pod.ReportsAsync("slave_priority:0"),
+        $"the pod at {pod.Address} is ready and can be promoted")));
 
     private protected static Task UntilReplicaAsync(RedisPod pod) =>
         UntilAsync(() => pod.ReportsAsync("master_link_status:up"), $"the pod at {pod.Address} is a replica");
@@ -115,7 +116,8 @@ public abstract class RunningChart : IAsyncLifetime
 
     private async Task StopServiceAsync()
     {
-        if (Interlocked.Exchange(ref _service, null) is { } service)
+        var service = Interlocked.Exchange(ref _service, null);
+        if (service is not null)
             await service.DisposeAsync();
     }
 }

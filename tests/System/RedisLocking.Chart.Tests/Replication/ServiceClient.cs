@@ -14,7 +14,7 @@ internal sealed class ServiceClient : IDisposable
     private readonly HttpClient _http = new();
     private readonly List<Acquisition> _acquisitions = [];
     private readonly List<string> _values = [];
-    private int _names;
+    private int _nameCount;
 
     public Uri Service { get; set; } = null!;
 
@@ -25,9 +25,14 @@ internal sealed class ServiceClient : IDisposable
 
     public async Task<HttpStatusCode> TryAcquireAsync()
     {
-        var name = $"lock-{++_names}";
+        _nameCount++;
+        var name = $"lock-{_nameCount}";
         using var response = await _http.PostAsJsonAsync(new Uri(Service, $"v1/locks/{name}"), AcquireBody);
-        if (response.StatusCode == HttpStatusCode.Created && await response.Content.ReadFromJsonAsync<JsonObject>() is { } body)
+        if (response.StatusCode != HttpStatusCode.Created)
+            return response.StatusCode;
+
+        var body = await response.Content.ReadFromJsonAsync<JsonObject>();
+        if (body is not null)
             _acquisitions.Add(new Acquisition(name, body["lease"]!.GetValue<string>(), body["token"]!.GetValue<long>()));
         return response.StatusCode;
     }
@@ -38,9 +43,10 @@ internal sealed class ServiceClient : IDisposable
     public async Task StoreAndAcquireAsync()
     {
         var key = "";
-        (await RetryAsync(async () =>
+        var status = await RetryAsync(async () =>
         {
-            key = $"value-{++_names}";
+            _nameCount++;
+            key = $"value-{_nameCount}";
             using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(Service, $"v1/kv/{key}"))
             {
                 Content = JsonContent.Create(key),
@@ -48,7 +54,8 @@ internal sealed class ServiceClient : IDisposable
             };
             using var response = await _http.SendAsync(request);
             return response.StatusCode;
-        })).ShouldBe(HttpStatusCode.Created);
+        });
+        status.ShouldBe(HttpStatusCode.Created);
         _values.Add(key);
         await AcquireAsync();
     }
@@ -72,7 +79,13 @@ internal sealed class ServiceClient : IDisposable
     {
         var status = default(HttpStatusCode);
         await Eventually.BecomesTrueAsync(
-            async () => (status = await request()) != HttpStatusCode.ServiceUnavailable, "the service reaches a primary", RunningChart.WaitTimeout);
+            async () =>
+            {
+                status = await request();
+                return status != HttpStatusCode.ServiceUnavailable;
+            },
+            "the service reaches a primary",
+            RunningChart.WaitTimeout);
         return status;
     }
 

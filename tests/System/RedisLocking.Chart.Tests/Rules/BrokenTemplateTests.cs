@@ -33,7 +33,7 @@ public sealed class BrokenTemplateTests(ChartTools tools)
             "redis/_connection.tpl",
             "default (include \"redis-locking.redis.fullname\" .)",
             "default \"redis-secret\"",
-            "asks for the Secret and key redis-secret/redis-password, which does not exist"
+            "refers to the Secret key redis-secret/redis-password, which does not exist"
         },
 
         // One error for each remaining rule.
@@ -52,7 +52,12 @@ public sealed class BrokenTemplateTests(ChartTools tools)
         },
         { "redis/service.yaml", "targetPort: redis", "targetPort: 6380", "Service locks-redis-locking-redis sends to port 6380" },
         { "redis/stateful-set.yaml", "serviceName: {{ $name }}", "serviceName: redis", "StatefulSet locks-redis-locking-redis has no Service redis" },
-        { "redis/configuration.yaml", "  name: {{ include \"redis-locking.redis.fullname\" . }}", "  name: redis", "mounts the ConfigMap locks-redis-locking-redis, which does not exist" },
+        {
+            "redis/configuration.yaml",
+            "  name: {{ include \"redis-locking.redis.fullname\" . }}",
+            "  name: redis",
+            "mounts the ConfigMap locks-redis-locking-redis, which does not exist"
+        },
         {
             "_egress.tpl", "include \"redis-locking.redis.ports\" . | fromJsonArray", "list 6380",
             "the pod of Deployment locks-redis-locking may not reach the pod of StatefulSet locks-redis-locking-redis"
@@ -61,13 +66,13 @@ public sealed class BrokenTemplateTests(ChartTools tools)
             "redis/network-policy.yaml",
             "[Ingress, Egress]",
             "[Ingress]",
-            "no NetworkPolicy says both who may reach the pod of StatefulSet locks-redis-locking-redis"
+            "no NetworkPolicy restricts both ingress and egress for the pod of StatefulSet locks-redis-locking-redis"
         },
         {
             "_names.tpl",
             "readOnlyRootFilesystem: true",
             "readOnlyRootFilesystem: false",
-            "violated rule: server in the pod of Deployment locks-redis-locking has a root folder that is read only"
+            "violated rule: server in the pod of Deployment locks-redis-locking has a read-only root file system"
         },
         {
             "redis/_connection.tpl",
@@ -95,6 +100,6 @@ public sealed class BrokenTemplateTests(ChartTools tools)
         chart.Replace("templates/redis/_settings.tpl", "port 6379\n", "port 6379\nrequirepass secret-of-the-test\n");
 
         ChartRules.FindViolations(await tools.RenderAsync(chart: chart.Folder))
-            .ShouldBe(["ConfigMap locks-redis-locking-redis tells redis-password of Secret locks-redis-locking-redis"]);
+            .ShouldBe(["ConfigMap locks-redis-locking-redis exposes redis-password of Secret locks-redis-locking-redis"]);
     }
 }

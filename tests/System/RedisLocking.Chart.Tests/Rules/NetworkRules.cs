@@ -19,15 +19,20 @@ internal static class NetworkRules
 
         foreach (var pod in chart.Pods.Where(pod => pod.Owner.Kind != "Pod"))
         {
-            var directions = policies.Where(policy => Labels.Match(Labels.Read(policy.Spec!["podSelector"]!["matchLabels"]), pod.Labels))
-                .SelectMany(policy => policy.Spec!["policyTypes"].Items()).Select(type => type.ToString()).Distinct();
+            var directions = policies
+                .Where(policy => AppliesTo(policy, pod))
+                .SelectMany(policy => policy.Spec!["policyTypes"].Items())
+                .Select(type => type.ToString())
+                .Distinct();
             if (!directions.Order().SequenceEqual(["Egress", "Ingress"]))
-                yield return $"no NetworkPolicy says both who may reach {pod} and whom it may reach";
+                yield return $"no NetworkPolicy restricts both ingress and egress for {pod}";
         }
 
         foreach (var redis in chart.OfKind("StatefulSet").Select(set => PodTemplate.From(set)!))
         {
-            var servers = chart.OfKind("Deployment").Select(set => PodTemplate.From(set)!).Where(server => server.Labels[Installation] == redis.Labels[Installation]);
+            var servers = chart.OfKind("Deployment")
+                .Select(set => PodTemplate.From(set)!)
+                .Where(server => server.Labels[Installation] == redis.Labels[Installation]);
             foreach (var server in redis.LabelsOfEachPod.Count() > 1 ? servers.Append(redis) : servers)
             {
                 if (!Allows(policies, server, "egress", "to", redis, redis))
@@ -38,14 +43,20 @@ internal static class NetworkRules
         }
     }
 
-    private static bool Allows(IEnumerable<KubeObject> policies, PodTemplate subject, string direction, string end, PodTemplate peer, PodTemplate listener) =>
-        policies.Where(policy => Labels.Match(Labels.Read(policy.Spec!["podSelector"]!["matchLabels"]), subject.Labels))
+    private static bool AppliesTo(KubeObject policy, PodTemplate pod) => Labels.Match(Labels.Read(policy.Spec!["podSelector"]!["matchLabels"]), pod.Labels);
+
+    private static bool Allows(
+        IEnumerable<KubeObject> policies, PodTemplate subject, string direction, string end, PodTemplate peer, PodTemplate listener) =>
+        policies.Where(policy => AppliesTo(policy, subject))
             .SelectMany(policy => policy.Spec![direction].Items())
             .Any(rule => OpensAllPorts(rule, listener) && rule[end].Items().Any(candidate => Selects(candidate, peer)));
 
     private static bool OpensAllPorts(JsonNode rule, PodTemplate listener) =>
         listener.Containers.SelectMany(container => container.Ports)
-            .All(containerPort => rule["ports"].Items().Any(port => port.Text("port") == containerPort.Text("name") || port.Text("port") == containerPort.Text("containerPort")));
+            .All(containerPort => rule["ports"].Items().Any(port => IsSamePort(port, containerPort)));
+
+    private static bool IsSamePort(JsonNode rulePort, JsonNode containerPort) =>
+        rulePort.Text("port") == containerPort.Text("name") || rulePort.Text("port") == containerPort.Text("containerPort");
 
     private static bool Selects(JsonNode candidate, PodTemplate peer) =>
         Labels.Read(candidate["podSelector"]?["matchLabels"]) is { Count: > 0 } selector && Labels.Match(selector, peer.Labels);

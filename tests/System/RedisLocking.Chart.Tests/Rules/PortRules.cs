@@ -33,14 +33,14 @@ internal static class PortRules
         from endpoint in monitor.Spec!["endpoints"].Items()
         from service in SelectorRules.Services(chart, monitor)
         where !Has(service, endpoint.Text("port"))
-        select $"{monitor} reads port {endpoint.Text("port")}, which {service} has not";
+        select $"{monitor} reads port {endpoint.Text("port")}, which {service} does not have";
 
     private static IEnumerable<string> Policies(RenderedChart chart) =>
         from policy in chart.OfKind("NetworkPolicy")
         from port in policy.Spec!["ingress"].Items().SelectMany(rule => rule["ports"].Items())
         from pod in chart.Selected(Labels.Read(policy.Spec!["podSelector"]!["matchLabels"]))
         where !pod.HasPort(port["port"]!)
-        select $"{policy} lets in to port {port["port"]}, which {pod} does not open";
+        select $"{policy} allows ingress to port {port["port"]}, which {pod} does not open";
 
     private static bool Has(KubeObject? service, string? port) =>
         service is not null && service.Spec!["ports"].Items().Any(candidate => candidate.Text("name") == port);

@@ -14,7 +14,7 @@ internal static class SecretRules
     {
         var available = chart.OfKind("Secret").SelectMany(secret => secret.Data.Keys.Select(key => $"{secret.Name}/{key}")).Concat(existing).ToHashSet();
         return References(chart).Where(reference => !available.Contains(reference.Key))
-            .Select(reference => $"{reference.Pod} asks for the Secret and key {reference.Key}, which does not exist");
+            .Select(reference => $"{reference.Pod} refers to the Secret key {reference.Key}, which does not exist");
     }
 
     /// <summary>Reports Secret keys that the values specify but no pod uses.</summary>
@@ -29,7 +29,7 @@ internal static class SecretRules
         let text = other.Json.ToJsonString()
         where text.Contains(entry.Value, StringComparison.Ordinal)
             || text.Contains(Convert.ToBase64String(Encoding.UTF8.GetBytes(entry.Value)), StringComparison.Ordinal)
-        select $"{other} tells {entry.Key} of {secret}";
+        select $"{other} exposes {entry.Key} of {secret}";
 
     private static IEnumerable<(PodTemplate Pod, string Key)> References(RenderedChart chart)
     {

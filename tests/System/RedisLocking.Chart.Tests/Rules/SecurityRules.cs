@@ -8,15 +8,17 @@ internal static class SecurityRules
 {
     private static readonly (string Description, Func<Container, bool> IsSatisfied)[] Rules =
     [
-        ("runs as a non-root user", c => Is(c.Pod.Spec["securityContext"]?["runAsNonRoot"], true) && c.Pod.Spec["securityContext"].Text("runAsUser") != "0"),
+        ("runs as a non-root user", c => Is(c.Pod.Spec["securityContext"]?["runAsNonRoot"], true)
+            && c.Pod.Spec["securityContext"].Text("runAsUser") != "0"),
         ("has a seccomp profile", c => c.Pod.Spec["securityContext"]?["seccompProfile"].Text("type") is "RuntimeDefault" or "Localhost"),
-        ("has a root folder that is read only", c => Is(c.Json["securityContext"]?["readOnlyRootFilesystem"], true)),
+        ("has a read-only root file system", c => Is(c.Json["securityContext"]?["readOnlyRootFilesystem"], true)),
         ("cannot escalate privileges", c => Is(c.Json["securityContext"]?["allowPrivilegeEscalation"], false)),
-        ("has no capabilities", c => c.Json["securityContext"]?["capabilities"]?["drop"].Items().Select(drop => drop.ToString()).SequenceEqual(["ALL"]) == true),
+        ("has no capabilities",
+            c => c.Json["securityContext"]?["capabilities"]?["drop"].Items().Select(drop => drop.ToString()).SequenceEqual(["ALL"]) == true),
         ("has no service account token", c => Is(c.Pod.Spec["automountServiceAccountToken"], false)),
         ("has a memory limit", c => c.Json["resources"]?["limits"].Text("memory") is not null),
         ("has resource requests", c => c.Json["resources"]?["requests"].Text("memory") is not null && c.Json["resources"]?["requests"].Text("cpu") is not null),
-        ("uses a pinned image", c => c.Json.Text("image") is { } image && (image.Contains("@sha256:") || (image.LastIndexOf(':') > image.LastIndexOf('/') && !image.EndsWith(":latest", StringComparison.Ordinal)))),
+        ("uses a pinned image", c => c.Json.Text("image") is { } image && IsPinned(image)),
     ];
 
     public static IEnumerable<string> Find(RenderedChart chart) =>
@@ -24,6 +26,13 @@ internal static class SecurityRules
         from rule in Rules
         where !rule.IsSatisfied(container)
         select $"violated rule: {container} {rule.Description}";
+
+    private static bool IsPinned(string image)
+    {
+        var hasDigest = image.Contains("@sha256:");
+        var hasTag = image.LastIndexOf(':') > image.LastIndexOf('/');
+        return hasDigest || (hasTag && !image.EndsWith(":latest", StringComparison.Ordinal));
+    }
 
     private static bool Is(JsonNode? node, bool expected) => node?.GetValue<bool>() == expected;
 }

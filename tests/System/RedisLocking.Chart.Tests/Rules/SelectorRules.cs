@@ -7,7 +7,14 @@ namespace RedisLocking.Chart.Tests.Rules;
 internal static class SelectorRules
 {
     public static IEnumerable<string> Find(RenderedChart chart) =>
-        [.. Workloads(chart), .. Selecting(chart), .. Peers(chart), .. Scaled(chart), .. Governed(chart), .. Monitored(chart)];
+    [
+        .. Workloads(chart),
+        .. Selecting(chart),
+        .. Peers(chart),
+        .. Scaled(chart),
+        .. Governed(chart),
+        .. Monitored(chart),
+    ];
 
     private static IEnumerable<string> Workloads(RenderedChart chart)
     {
@@ -19,7 +26,7 @@ internal static class SelectorRules
             foreach (var other in chart.Selected(selector).Where(other => other.Owner != pod.Owner))
                 yield return $"{pod.Owner} selects {other}";
             foreach (var constraint in pod.Spec["topologySpreadConstraints"].Items().Where(c => !Labels.Match(MatchLabels(c["labelSelector"]), pod.Labels)))
-                yield return $"{pod} is spread over {constraint.Text("topologyKey")} by labels that it has not";
+                yield return $"{pod} is spread over {constraint.Text("topologyKey")} by labels that it does not have";
         }
     }
 
@@ -29,7 +36,7 @@ internal static class SelectorRules
             .Concat(chart.OfKind("PodDisruptionBudget").Select(o => (Owner: o, Selector: MatchLabels(o.Spec!["selector"]))))
             .Concat(chart.OfKind("NetworkPolicy").Select(o => (Owner: o, Selector: MatchLabels(o.Spec!["podSelector"]))));
         return selecting.Where(s => s.Selector.Count == 0 || chart.Selected(s.Selector).Count() != 1)
-            .Select(s => $"{s.Owner} selects {chart.Selected(s.Selector).Count()} kinds of pods, and not one");
+            .Select(s => $"{s.Owner} selects {chart.Selected(s.Selector).Count()} kinds of pods instead of one");
     }
 
     /// <summary>Checks that each network peer that the chart generates matches one of its pods.</summary>
@@ -39,14 +46,14 @@ internal static class SelectorRules
         from peer in rule["from"].Items().Concat(rule["to"].Items())
         let selector = MatchLabels(peer["podSelector"])
         where selector.ContainsKey("app.kubernetes.io/instance") && !chart.Selected(selector).Any()
-        select $"{policy} names a peer that does not exist: {peer.ToJsonString()}";
+        select $"{policy} refers to a peer that does not exist: {peer.ToJsonString()}";
 
     private static IEnumerable<string> Scaled(RenderedChart chart) =>
         from autoscaler in chart.OfKind("HorizontalPodAutoscaler")
         let target = autoscaler.Spec!["scaleTargetRef"]
         let workload = chart.Find(target.Text("kind")!, target.Text("name"))
         where workload is null || workload.Spec!["replicas"] is not null
-        select workload is null ? $"{autoscaler} scales what does not exist" : $"{workload} says its replicas, which {autoscaler} chooses";
+        select workload is null ? $"{autoscaler} has no target" : $"{workload} sets replicas, although {autoscaler} manages them";
 
     private static IEnumerable<string> Governed(RenderedChart chart) =>
         chart.OfKind("StatefulSet").Where(set => chart.Find("Service", set.Spec.Text("serviceName")) is null)
@@ -54,7 +61,7 @@ internal static class SelectorRules
 
     private static IEnumerable<string> Monitored(RenderedChart chart) =>
         chart.OfKind("ServiceMonitor").Where(monitor => Services(chart, monitor).Count() != 1)
-            .Select(monitor => $"{monitor} selects {Services(chart, monitor).Count()} Services, and not one");
+            .Select(monitor => $"{monitor} selects {Services(chart, monitor).Count()} Services instead of one");
 
     public static IEnumerable<KubeObject> Services(RenderedChart chart, KubeObject monitor) =>
         chart.OfKind("Service").Where(service => Labels.Match(MatchLabels(monitor.Spec!["selector"]), service.OwnLabels));

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Server;
@@ -14,11 +15,18 @@ internal static class ContainerEnvironment
         var environment = new Dictionary<string, string>();
         foreach (var variable in container.Environment)
         {
-            var value = variable["valueFrom"]?["secretKeyRef"] is { } secret
-                ? chart.Find("Secret", secret.Text("name"))?.Data[secret.Text("key")!] ?? existing[$"{secret.Text("name")}/{secret.Text("key")}"]
-                : environment.Aggregate(variable.Text("value")!, (text, above) => text.Replace($"$({above.Key})", above.Value));
+            var value = variable["valueFrom"]?["secretKeyRef"] is { } secret ? ReadSecret(secret) : Expand(variable.Text("value")!);
             environment.Add(variable.Text("name")!, value);
         }
         return environment;
+
+        string ReadSecret(JsonNode reference)
+        {
+            var name = reference.Text("name");
+            var key = reference.Text("key")!;
+            return chart.Find("Secret", name)?.Data[key] ?? existing[$"{name}/{key}"];
+        }
+
+        string Expand(string template) => environment.Aggregate(template, (text, previous) => text.Replace($"$({previous.Key})", previous.Value));
     }
 }

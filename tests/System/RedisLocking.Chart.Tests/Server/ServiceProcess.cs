@@ -67,7 +67,8 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
                 return new Uri($"http://127.0.0.1:{match.Groups[1].Value}");
         }
 
-        throw new InvalidOperationException($"The service exited.\n{string.Join('\n', _log)}\n{await _process.StandardError.ReadToEndAsync()}");
+        var errors = await _process.StandardError.ReadToEndAsync();
+        throw new InvalidOperationException($"The service exited.\n{string.Join('\n', _log)}\n{errors}");
     }
 
     // The service would block if its output pipes filled up.

@@ -18,7 +18,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
 
     [Theory]
     [MemberData(nameof(Started))]
-    public async Task The_service_accepts_every_setting_of_an_installation(string name)
+    public async Task Service_accepts_every_setting_of_an_installation(string name)
     {
         var installation = Installation.All[name];
         var chart = await tools.RenderAsync(installation.Values);
@@ -62,7 +62,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
         using var http = new HttpClient();
         await Eventually.BecomesTrueAsync(
             async () => (await http.GetAsync(new Uri(service.Address, "/readyz"))).StatusCode == HttpStatusCode.OK,
-            "the service reaches a Redis whose authority it was given",
+            "the service trusts the CA certificate and connects to Redis",
             TimeSpan.FromMinutes(2));
     }
 

@@ -20,7 +20,10 @@ public sealed class SettingTests(ChartTools tools)
     {
         var chart = await tools.RenderAsync(Installation.All[name].Values);
 
-        chart.OfKind("Deployment").Select(Rendering.PodTemplate.From).SelectMany(pod => pod!.Containers).SelectMany(container => container.Environment)
+        chart.OfKind("Deployment")
+            .Select(Rendering.PodTemplate.From)
+            .SelectMany(pod => pod!.Containers)
+            .SelectMany(container => container.Environment)
             .Select(variable => variable["name"]!.ToString().Split("__"))
             .Where(setting => Sections.TryGetValue(setting[0], out var types) && !types.Any(type => type.GetProperty(setting[1]) is not null))
             .ShouldBeEmpty();

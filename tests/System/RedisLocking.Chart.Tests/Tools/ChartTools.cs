@@ -42,24 +42,33 @@ public sealed class ChartTools : IAsyncLifetime
         });
 
     /// <summary>Renders a chart in the <c>shop</c> namespace, as <c>helm install</c> would. The default is this repository's chart.</summary>
-    internal async Task<CommandResult> TryRenderAsync(string values, string? chart = null, string release = "locks") =>
-        await HelmAsync(["template", release, chart ?? RepositoryFolder.Chart, "--namespace", "shop", "--values", await FileAsync(values)]);
+    internal async Task<CommandResult> TryRenderAsync(string values, string? chart = null, string release = "locks")
+    {
+        var valuesFile = await FileAsync(values);
+        return await HelmAsync(["template", release, chart ?? RepositoryFolder.Chart, "--namespace", "shop", "--values", valuesFile]);
+    }
 
     internal async Task<RenderedChart> RenderAsync(string values = "", string? chart = null, string release = "locks") =>
         await ReadAsync(await TryRenderAsync(values, chart, release));
 
     /// <summary>Renders the chart as <c>helm upgrade</c> would in a cluster where it's installed.</summary>
-    internal async Task<RenderedChart> RenderUpgradeAsync(string values, string kubeconfig, string release = "locks") => await ReadAsync(await HelmAsync(
+    internal async Task<RenderedChart> RenderUpgradeAsync(string values, string kubeconfig, string release = "locks")
+    {
+        var valuesFile = await FileAsync(values);
+        string[] arguments =
         [
-            "template", release, RepositoryFolder.Chart, "--namespace", "shop", "--values", await FileAsync(values),
+            "template", release, RepositoryFolder.Chart, "--namespace", "shop", "--values", valuesFile,
             "--is-upgrade", "--dry-run=server", "--disable-openapi-validation",
-        ],
-        kubeconfig));
+        ];
+        var result = await HelmAsync(arguments, kubeconfig);
+        return await ReadAsync(result);
+    }
 
     /// <summary>Returns the notes that <c>helm install locks</c> prints.</summary>
     internal async Task<string> RenderNotesAsync(string values)
     {
-        var result = await HelmAsync(["install", "locks", RepositoryFolder.Chart, "--dry-run=client", "--values", await FileAsync(values)]);
+        var valuesFile = await FileAsync(values);
+        var result = await HelmAsync(["install", "locks", RepositoryFolder.Chart, "--dry-run=client", "--values", valuesFile]);
         result.ExitCode.ShouldBe(0, result.Errors);
         return result.Output.Split("\nNOTES:\n")[1];
     }

@@ -27,8 +27,11 @@ internal sealed class SchemaValidator : IAsyncDisposable
         {
             await _process.StandardInput.WriteLineAsync(JsonSerializer.Serialize(new { manifest }));
             await _process.StandardInput.FlushAsync();
-            var result = JsonNode.Parse(await _process.StandardOutput.ReadLineAsync().WithTestTimeout()
-                ?? throw new InvalidOperationException("validate.mjs exited. See its errors above."))!;
+            var line = await _process.StandardOutput.ReadLineAsync().WithTestTimeout();
+            if (line is null)
+                throw new InvalidOperationException("validate.mjs exited. See its errors above.");
+
+            var result = JsonNode.Parse(line)!;
             return new RenderedChart(
                 [.. result["objects"]!.AsArray().Select(node => new KubeObject(node!.AsObject()))],
                 [.. result["errors"]!.AsArray().Select(node => node!.GetValue<string>())]);

@@ -44,8 +44,8 @@ internal sealed class FakeCluster : IAsyncDisposable
             apiVersion: v1
             kind: Config
             clusters: [{ name: stand-in, cluster: { server: "{{cluster._application.Urls.Single()}}" } }]
-            users: [{ name: nobody, user: {} }]
-            contexts: [{ name: stand-in, context: { cluster: stand-in, user: nobody } }]
+            users: [{ name: test-user, user: {} }]
+            contexts: [{ name: stand-in, context: { cluster: stand-in, user: test-user } }]
             current-context: stand-in
             """);
         return cluster;
@@ -74,7 +74,12 @@ internal sealed class FakeCluster : IAsyncDisposable
         {
             "version" => new JsonObject { ["major"] = "1", ["minor"] = "33", ["gitVersion"] = "v1.33.0" },
             "api" => new JsonObject { ["kind"] = "APIVersions", ["versions"] = new JsonArray("v1") },
-            "apis" => new JsonObject { ["kind"] = "APIGroupList", ["apiVersion"] = "v1", ["groups"] = new JsonArray([.. KindsByGroup.Keys.Where(name => name != "v1").Select(Group)]) },
+            "apis" => new JsonObject
+            {
+                ["kind"] = "APIGroupList",
+                ["apiVersion"] = "v1",
+                ["groups"] = new JsonArray([.. KindsByGroup.Keys.Where(name => name != "v1").Select(Group)]),
+            },
             _ => KindsByGroup.TryGetValue(group, out var kinds) ? Kinds(group, kinds) : null,
         };
     }

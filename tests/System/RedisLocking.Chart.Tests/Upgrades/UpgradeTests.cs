@@ -9,7 +9,8 @@ namespace RedisLocking.Chart.Tests.Upgrades;
 /// <summary>Tests what an upgrade preserves and what it restarts.</summary>
 public sealed class UpgradeTests(ChartTools tools)
 {
-    private const string Redis = "locks-redis-locking-redis", Keys = "locks-redis-locking-api-keys";
+    private const string Redis = "locks-redis-locking-redis";
+    private const string Keys = "locks-redis-locking-api-keys";
 
     [Fact]
     public async Task Upgrade_preserves_generated_secrets()
@@ -33,10 +34,11 @@ public sealed class UpgradeTests(ChartTools tools)
             """);
 
         var data = upgraded.Get("Secret", Keys).Data;
+        var adminHash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(data["admin-key"])));
         JsonNode.DeepEquals(JsonNode.Parse(data["keys.json"]), JsonNode.Parse($$"""
             {
               "ApiKeys": [
-                { "Name": "admin", "Hash": "sha256:{{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(data["admin-key"])))}}", "Scopes": ["admin"] },
+                { "Name": "admin", "Hash": "sha256:{{adminHash}}", "Scopes": ["admin"] },
                 { "Name": "shop", "Hash": "sha256:{{new string('0', 64)}}", "Scopes": ["lock"], "Prefixes": ["order:"] }
               ]
             }
@@ -69,12 +71,15 @@ public sealed class UpgradeTests(ChartTools tools)
     [Fact]
     public async Task Upgrade_preserves_a_previously_truncated_name()
     {
-        const string release = "payments-service-production-eu-west-1-cluster-blue", name = "payments-service-production-eu-west-1-cluster";
+        const string release = "payments-service-production-eu-west-1-cluster-blue";
+        const string name = "payments-service-production-eu-west-1-cluster";
         var installed = await tools.RenderAsync($"fullnameOverride: {name}", release: release);
         await using var cluster = await FakeCluster.StartAsync(installed);
 
-        (await tools.RenderUpgradeAsync("", cluster.Kubeconfig, release)).OfKind("StatefulSet").Single().Name.ShouldBe($"{name}-redis");
-        (await tools.RenderUpgradeAsync("", cluster.Kubeconfig, release.Replace("blue", "green"))).OfKind("StatefulSet").Single().Name.ShouldNotBe($"{name}-redis");
+        var sameRelease = await tools.RenderUpgradeAsync("", cluster.Kubeconfig, release);
+        sameRelease.OfKind("StatefulSet").Single().Name.ShouldBe($"{name}-redis");
+        var otherRelease = await tools.RenderUpgradeAsync("", cluster.Kubeconfig, release.Replace("blue", "green"));
+        otherRelease.OfKind("StatefulSet").Single().Name.ShouldNotBe($"{name}-redis");
     }
 
     private static JsonNode RedisPod(RenderedChart chart) => chart.Get("StatefulSet", Redis).Spec!["template"]!;

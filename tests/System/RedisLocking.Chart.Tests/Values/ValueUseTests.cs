@@ -28,8 +28,9 @@ public sealed partial class ValueUseTests(ChartTools tools)
         {
             foreach (var (name, values) in Installations.Where(installation => ValuesFile.Contains(installation.Value, path)))
             {
-                var with = await rendered.GetOrAdd(name, _ => RenderAsync(values));
-                if (with != await RenderAsync(ValuesFile.Without(values, path)))
+                var withValue = await rendered.GetOrAdd(name, _ => RenderAsync(values));
+                var withoutValue = await RenderAsync(ValuesFile.Without(values, path));
+                if (withValue != withoutValue)
                     return;
             }
             ineffective.Add(path);
@@ -42,7 +43,8 @@ public sealed partial class ValueUseTests(ChartTools tools)
     private async Task<string> RenderAsync(JsonObject values)
     {
         var result = await tools.TryRenderAsync(values.ToJsonString());
-        return KeysFile().Replace(Generated().Replace(result.Output, ""), file => WithoutGenerated(file.Groups[1].Value)) + result.Errors;
+        var output = Generated().Replace(result.Output, "");
+        return KeysFile().Replace(output, file => WithoutGenerated(file.Groups[1].Value)) + result.Errors;
     }
 
     private static string WithoutGenerated(string file)

@@ -6,7 +6,7 @@ namespace RedisLocking.Chart.Tests.Values;
 public sealed partial class ValuesDocumentTests
 {
     [Fact]
-    public void The_readme_lists_every_value_with_its_default() =>
+    public void Chart_README_lists_every_value_with_its_default() =>
         Row().Matches(File.ReadAllText(RepositoryFolder.InChart("README.md")))
             .Select(row => (row.Groups[1].Value, row.Groups[2].Value))
             .ShouldBe(ValuesFile.Defaults.Select(value => (value.Key, value.Value)), ignoreOrder: true);

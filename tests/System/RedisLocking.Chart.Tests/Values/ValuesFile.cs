@@ -19,7 +19,7 @@ internal static class ValuesFile
     public static JsonObject Read(string yaml) =>
         Yaml.Deserialize<object?>(yaml) is { } values ? JsonNode.Parse(Json.Serialize(values))!.AsObject() : [];
 
-    /// <summary>Returns whether the values contain a path.</summary>
+    /// <summary>Determines whether the values contain a path.</summary>
     public static bool Contains(JsonObject values, string path) => Parent(values, path)?.ContainsKey(path[(path.LastIndexOf('.') + 1)..]) == true;
 
     /// <summary>Returns a copy of the values without the specified path.</summary>
@@ -33,7 +33,11 @@ internal static class ValuesFile
     private static JsonObject? Parent(JsonObject values, string path) =>
         path.Split('.')[..^1].Aggregate((JsonNode?)values, (node, name) => (node as JsonObject)?[name]) as JsonObject;
 
-    private static IEnumerable<(string Path, string Value)> Leaves(JsonNode? node, string path) => node is JsonObject { Count: > 0 } map
-        ? map.SelectMany(entry => Leaves(entry.Value, path.Length == 0 ? entry.Key : $"{path}.{entry.Key}"))
-        : [(path, node?.ToJsonString(AsWritten) ?? "null")];
+    private static IEnumerable<(string Path, string Value)> Leaves(JsonNode? node, string path)
+    {
+        if (node is JsonObject { Count: > 0 } map)
+            return map.SelectMany(entry => Leaves(entry.Value, path.Length == 0 ? entry.Key : $"{path}.{entry.Key}"));
+
+        return [(path, node?.ToJsonString(AsWritten) ?? "null")];
+    }
 }
