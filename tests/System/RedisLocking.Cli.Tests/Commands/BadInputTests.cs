@@ -75,16 +75,16 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     {
         var result = await Redislock.RunAsync(redis.Server, "elect", "--name", "k", "--value", new string('x', IElection.MaxValueBytes + 1), "--", "true");
 
-        result.ExitCode.ShouldBe(64);
+        result.ExitCode.ShouldBe(ExitStatus.Usage);
         result.Error.ShouldBe("redislock: A leader's value must be at most 65,536 bytes of UTF-8; this one has 65537.\n");
     }
 
     [Fact]
     public async Task Missing_command_acquires_no_lock()
     {
-        (await Redislock.RunAsync(redis.Server, "run", "--key", "unborn", "--", "no-such-command")).ExitCode.ShouldBe(127);
+        (await Redislock.RunAsync(redis.Server, "run", "--key", "unused", "--", "no-such-command")).ExitCode.ShouldBe(ExitStatus.NotFound);
 
-        (await redis.Server.CliAsync("EXISTS", "locks:{unborn}")).Number.ShouldBe(0);
+        (await redis.Server.CliAsync("EXISTS", "locks:{unused}")).Number.ShouldBe(0);
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
             await File.WriteAllTextAsync(script, "#!/no/such/interpreter\n");
             File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserExecute);
 
-            (await Redislock.RunAsync(redis.Server, "run", "--key", "late", "--", script)).ExitCode.ShouldBe(127);
+            (await Redislock.RunAsync(redis.Server, "run", "--key", "late", "--", script)).ExitCode.ShouldBe(ExitStatus.NotFound);
             (await redis.Server.CliAsync("EXISTS", "locks:{late}")).Number.ShouldBe(0);
         }
         finally
@@ -121,7 +121,7 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
         // The timeout must exceed the client's connect timeout of 5 seconds, because the cause of the failure is unknown until then.
         var result = await Redislock.RunAsync(redis.Server, "run", "--redis", locked.Endpoint, "--timeout", "15s", "--key", "k", "--", "true");
 
-        result.ExitCode.ShouldBe(69);
+        result.ExitCode.ShouldBe(ExitStatus.Unavailable);
         result.Error.ShouldContain("password");
         (await Redislock.RunAsync(redis.Server, "run", "--redis", locked.ConnectionString, "--key", "k", "--", "true")).ExitCode.ShouldBe(0);
     }
@@ -131,7 +131,7 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     {
         var result = await Redislock.RunAsync(redis.Server, "run", "--redis", "127.0.0.1:1", "--timeout", "1s", "--key", "k", "--", "true");
 
-        result.ExitCode.ShouldBe(69);
+        result.ExitCode.ShouldBe(ExitStatus.Unavailable);
         result.Error.ShouldContain("it is unknown whether it is free");
     }
 
@@ -143,10 +143,10 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
 
         var result = await Redislock.RunAsync(redis.Server, "run", "--redis", slowProxy.Endpoint, "--key", "k", "--ttl", "250ms", "--", "true");
 
-        result.ExitCode.ShouldBe(64);
+        result.ExitCode.ShouldBe(ExitStatus.Usage);
         result.Error.ShouldContain("--ttl 250ms is shorter than three round trips: one takes ");
         result.Error.ShouldContain("so the TTL must be at least");
-        (await Redislock.RunAsync(redis.Server, "acquire", "--redis", slowProxy.Endpoint, "--key", "k", "--ttl", "250ms")).ExitCode.ShouldBe(64);
+        (await Redislock.RunAsync(redis.Server, "acquire", "--redis", slowProxy.Endpoint, "--key", "k", "--ttl", "250ms")).ExitCode.ShouldBe(ExitStatus.Usage);
     }
 
     [Fact]

@@ -14,7 +14,8 @@ public sealed class BenchTests(RedisServerFixture redis) : IClassFixture<RedisSe
         foreach (var metric in (string[])["roundTrip", "handOff"])
         {
             measured.GetProperty(metric).GetProperty("count").GetInt32().ShouldBeGreaterThan(0);
-            measured.GetProperty(metric).GetProperty("p99").GetDouble().ShouldBeGreaterThanOrEqualTo(measured.GetProperty(metric).GetProperty("p50").GetDouble());
+            measured.GetProperty(metric).GetProperty("p99").GetDouble()
+                .ShouldBeGreaterThanOrEqualTo(measured.GetProperty(metric).GetProperty("p50").GetDouble());
         }
         measured.GetProperty("shortestTtl").GetDouble().ShouldBeGreaterThanOrEqualTo(1);
         (await Redislock.RunAsync(redis.Server, "list", "redislock bench")).Output.ShouldBeEmpty();

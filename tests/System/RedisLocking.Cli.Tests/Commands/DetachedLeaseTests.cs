@@ -8,10 +8,10 @@ namespace RedisLocking.Cli.Tests.Commands;
 public sealed class DetachedLeaseTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
-    public async Task A_lease_is_renewed_and_released_by_its_handle()
+    public async Task Lease_is_renewed_and_released_by_its_handle()
     {
         var handle = (await Redislock.RunAsync(redis.Server, "acquire", "--key", "script", "--ttl", "10m")).Output.Trim();
-        (await Redislock.RunAsync(redis.Server, "acquire", "--key", "script")).ExitCode.ShouldBe(75);
+        (await Redislock.RunAsync(redis.Server, "acquire", "--key", "script")).ExitCode.ShouldBe(ExitStatus.Conflict);
 
         var renewed = await Redislock.RunAsync(redis.Server, "renew", handle);
         renewed.ExitCode.ShouldBe(0);
@@ -19,13 +19,13 @@ public sealed class DetachedLeaseTests(RedisServerFixture redis) : IClassFixture
         (await Redislock.RunAsync(redis.Server, "release", handle)).ExitCode.ShouldBe(0);
 
         var again = await Redislock.RunAsync(redis.Server, "release", handle);
-        again.ExitCode.ShouldBe(76);
+        again.ExitCode.ShouldBe(ExitStatus.Lost);
         again.Error.ShouldStartWith("redislock: the lease had already expired");
-        (await Redislock.RunAsync(redis.Server, "renew", handle)).ExitCode.ShouldBe(76);
+        (await Redislock.RunAsync(redis.Server, "renew", handle)).ExitCode.ShouldBe(ExitStatus.Lost);
     }
 
     [Fact]
-    public async Task A_handle_may_come_from_the_environment_or_from_standard_input()
+    public async Task Lease_handle_can_come_from_the_environment_or_standard_input()
     {
         var handle = (await Redislock.RunAsync(redis.Server, "acquire", "--key", "secret", "--ttl", "10m")).Output.Trim();
 
@@ -60,7 +60,7 @@ public sealed class DetachedLeaseTests(RedisServerFixture redis) : IClassFixture
 
         waiter.Signal(Redislock.Int);
 
-        (await waiter.WaitForExitAsync()).ExitCode.ShouldBe(130);
+        (await waiter.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Interrupted);
         (await redis.Server.CliAsync("ZCARD", "locks:{acquire queue}:queue")).Number.ShouldBe(0);
     }
 }

@@ -46,23 +46,22 @@ public sealed class InspectionTests(RedisServerFixture redis) : IClassFixture<Re
     }
 
     [Fact]
-    public async Task List_prints_an_empty_array_when_no_lock_matches() => (await Redislock.RunAsync(redis.Server, "list", "nothing begins so", "--json")).Output.ShouldBe("[]\n");
+    public async Task List_prints_an_empty_array_when_no_lock_matches() =>
+        (await Redislock.RunAsync(redis.Server, "list", "no such prefix", "--json")).Output.ShouldBe("[]\n");
 
     [Fact]
     public async Task Watch_reports_acquisitions_and_releases_until_interrupted()
     {
         await using var watch = Redislock.Start(redis.Server, "watch", "watched:", "--interval", "50ms", "--json");
-        string handle;
-        using (var seen = await UntilAsync(
-                   "granted",
-                   async () => handle = (await Redislock.RunAsync(redis.Server, "acquire", "--key", "watched:a", "--ttl", "10m", "--owner", "o")).Output.Trim()))
+        Task AcquireAsync() => Redislock.RunAsync(redis.Server, "acquire", "--key", "watched:a", "--ttl", "10m", "--owner", "o");
+        using (var seen = await UntilAsync("granted", AcquireAsync))
             seen.RootElement.GetProperty("owner").GetString().ShouldBe("o");
         using (var seen = await UntilAsync("ended", () => redis.Server.CliAsync("DEL", "locks:{watched:a}")))
             seen.RootElement.GetProperty("name").GetString().ShouldBe("watched:a");
 
         watch.Signal(Redislock.Int);
 
-        (await watch.WaitForExitAsync()).ExitCode.ShouldBe(130);
+        (await watch.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Interrupted);
 
         // Locks that exist at the first poll produce no event. The time of that poll is unknown, so repeat the action until an event arrives.
         async Task<JsonDocument> UntilAsync(string type, Func<Task> act)
@@ -101,7 +100,7 @@ public sealed class InspectionTests(RedisServerFixture redis) : IClassFixture<Re
 
         broken.ExitCode.ShouldBe(0);
         broken.Output.ShouldStartWith("broken: force-released from slow job; a resource that has seen the token ");
-        (await run.WaitForExitAsync()).ExitCode.ShouldBe(76);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
         var again = await Redislock.RunAsync(redis.Server, "break", "broken", "--yes");
         again.ExitCode.ShouldBe(1);
         again.Error.ShouldBe("redislock: lock 'broken' is not held.\n");
@@ -110,12 +109,12 @@ public sealed class InspectionTests(RedisServerFixture redis) : IClassFixture<Re
     [Fact]
     public async Task Break_command_requires_the_yes_option_without_a_terminal()
     {
-        await Redislock.RunAsync(redis.Server, "acquire", "--key", "unsure", "--ttl", "10m");
+        await Redislock.RunAsync(redis.Server, "acquire", "--key", "unconfirmed", "--ttl", "10m");
 
-        var broken = await Redislock.RunAsync(redis.Server, "break", "unsure");
+        var broken = await Redislock.RunAsync(redis.Server, "break", "unconfirmed");
 
-        broken.ExitCode.ShouldBe(64);
+        broken.ExitCode.ShouldBe(ExitStatus.Usage);
         broken.Error.ShouldContain("--yes");
-        (await redis.Server.CliAsync("EXISTS", "locks:{unsure}")).Number.ShouldBe(1);
+        (await redis.Server.CliAsync("EXISTS", "locks:{unconfirmed}")).Number.ShouldBe(1);
     }
 }

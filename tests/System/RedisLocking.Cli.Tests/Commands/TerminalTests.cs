@@ -55,19 +55,20 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
     [Theory]
     [InlineData("persistence", "doctor")]
     [InlineData("handoff", "bench", "--for", "200ms")]
-    public async Task Result_is_printed_after_the_spinner(string result, params string[] arguments) => (await TypeAsync("", arguments)).ShouldContain(result);
+    public async Task Result_is_printed_after_the_spinner(string result, params string[] arguments) =>
+        (await TypeAsync("", arguments)).ShouldContain(result);
 
     [Theory]
     [InlineData("y\n", 0)]
     [InlineData("n\n", 1)]
     public async Task Break_prompts_for_confirmation_on_a_terminal(string input, int held)
     {
-        await Redislock.RunAsync(redis.Server, "acquire", "--key", $"ask {held}", "--ttl", "10m", "--owner", "job 7");
+        await Redislock.RunAsync(redis.Server, "acquire", "--key", $"prompt {held}", "--ttl", "10m", "--owner", "job 7");
 
-        var shown = await TypeAsync(input, "break", $"'ask {held}'");
+        var shown = await TypeAsync(input, "break", $"'prompt {held}'");
 
         shown.ShouldContain("is held by job 7. Force-release it? [y/N]");
-        (await redis.Server.CliAsync("EXISTS", $"locks:{{ask {held}}}")).Number.ShouldBe(held);
+        (await redis.Server.CliAsync("EXISTS", $"locks:{{prompt {held}}}")).Number.ShouldBe(held);
     }
 
     private async Task<string> TypeAsync(string typed, params string[] arguments)

@@ -38,6 +38,6 @@ public sealed class WaitsTests
         await using var redis = await RedisServer.StartAsync();
         await redis.KillAsync();
 
-        (await Redislock.RunAsync(redis, "waits", "--timeout", "1s")).ExitCode.ShouldBe(69);
+        (await Redislock.RunAsync(redis, "waits", "--timeout", "1s")).ExitCode.ShouldBe(ExitStatus.Unavailable);
     }
 }

@@ -24,16 +24,17 @@ public sealed partial class ReferenceTests
 
     [Theory]
     [MemberData(nameof(Headings))]
-    public void Documented_options_match_the_options_of_each_command(string heading) =>
-        OptionsIn(Document.Section(Page, heading))
-            .Order()
-            .ShouldBe(
-                Root.Subcommands.Where(symbol => heading.Split(", ").Contains(symbol.Name))
-                    .SelectMany(symbol => symbol.Options)
-                    .Where(symbol => symbol is not HelpOption)
-                    .SelectMany(Names)
-                    .Distinct()
-                    .Order());
+    public void Documented_options_match_the_options_of_each_command(string heading)
+    {
+        var options = Root.Subcommands
+            .Where(symbol => heading.Split(", ").Contains(symbol.Name))
+            .SelectMany(symbol => symbol.Options)
+            .Where(symbol => symbol is not HelpOption)
+            .SelectMany(Names)
+            .Distinct();
+
+        OptionsIn(Document.Section(Page, heading)).Order().ShouldBe(options.Order());
+    }
 
     [Fact]
     public void Documented_global_options_match_the_root_command() =>
@@ -43,7 +44,10 @@ public sealed partial class ReferenceTests
     [Fact]
     public void Every_environment_variable_is_documented()
     {
-        var named = Variable().Matches(string.Concat(Root.Options.Select(symbol => symbol.Description))).Select(match => match.Value).Distinct().ToList();
+        var named = Variable().Matches(string.Concat(Root.Options.Select(symbol => symbol.Description)))
+            .Select(match => match.Value)
+            .Distinct()
+            .ToList();
 
         named.Count.ShouldBe(6);
         Variable().Matches(Document.Section(Page, "Global options")).Select(match => match.Value).Distinct().Order().ShouldBe(named.Order());
@@ -54,7 +58,9 @@ public sealed partial class ReferenceTests
     {
         var codes = typeof(ExitCodes).GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (int)field.GetValue(null)!).Order();
 
-        Row().Matches(Document.Section(Page, "Exit codes")).Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)).Order()
+        Row().Matches(Document.Section(Page, "Exit codes"))
+            .Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture))
+            .Order()
             .ShouldBe(codes);
     }
 
@@ -72,7 +78,7 @@ public sealed partial class ReferenceTests
     }
 
     private static IEnumerable<string> OptionsIn(string section) =>
-        OptionRow().Matches(section).SelectMany(match => Option().Matches(match.Value)).Select(match => match.Groups[1].Value).Distinct();
+        OptionRow().Matches(section).SelectMany(match => OptionRegex().Matches(match.Value)).Select(match => match.Groups[1].Value).Distinct();
 
     private static IEnumerable<string> Names(Option option) => option.Aliases.Prepend(option.Name);
 
@@ -86,5 +92,5 @@ public sealed partial class ReferenceTests
     private static partial Regex OptionRow();
 
     [GeneratedRegex("`(--?[a-z-]+)`")]
-    private static partial Regex Option();
+    private static partial Regex OptionRegex();
 }

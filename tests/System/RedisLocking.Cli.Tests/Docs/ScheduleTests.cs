@@ -51,7 +51,8 @@ public sealed class ScheduleTests
         var pod = Map(run, "template", "spec");
         Keys(pod).ShouldBeSubsetOf(["containers", "restartPolicy", "serviceAccountName", "terminationGracePeriodSeconds"]);
         Text(pod, "restartPolicy").ShouldBeOneOf("Never", "OnFailure");
-        int.Parse(Text(pod, "terminationGracePeriodSeconds")).ShouldBeGreaterThan(20, "the default grace, and what redislock needs");
+        int.Parse(Text(pod, "terminationGracePeriodSeconds"))
+            .ShouldBeGreaterThan(20, "it must cover the default grace period and the time that redislock needs to exit");
     }
 
     [Fact]
@@ -78,7 +79,8 @@ public sealed class ScheduleTests
         return (YamlMappingNode)yaml.Documents.ShouldHaveSingleItem().RootNode;
     }
 
-    private static YamlMappingNode Map(YamlMappingNode node, params string[] path) => path.Aggregate(node, (child, key) => (YamlMappingNode)child.Children[key]);
+    private static YamlMappingNode Map(YamlMappingNode node, params string[] path) =>
+        path.Aggregate(node, (child, key) => (YamlMappingNode)child.Children[key]);
 
     private static IEnumerable<string> Keys(YamlMappingNode node) => node.Children.Keys.Select(key => ((YamlScalarNode)key).Value!);
 

@@ -15,6 +15,6 @@ public sealed class ScriptTests
         using var bash = Process.Start("bash", ["--norc", "-c", $"{FailingTool}\n{Document.Code(section, "sh").First()}"]);
         await bash.WaitForExitAsync().WithTestTimeout();
 
-        bash.ExitCode.ShouldBe(75);
+        bash.ExitCode.ShouldBe(ExitStatus.Conflict);
     }
 }

@@ -83,7 +83,8 @@ public sealed partial class AdviceTests
         }
 
         await redis.Sentinels[0].CliAsync("ACL", "SETUSER", "app", "-sentinel");
-        (await DoctorRunner.RunAsync(redis.SentinelConnectionString + Login)).Check("sentinels").Advice!.ShouldContain($"ACL SETUSER app {SentinelCheck.Rules}");
+        (await DoctorRunner.RunAsync(redis.SentinelConnectionString + Login)).Check("sentinels").Advice!
+            .ShouldContain($"ACL SETUSER app {SentinelCheck.Rules}");
     }
 
     [Fact]

@@ -24,10 +24,9 @@ public sealed partial class DoctorCommandTests
         Fields(printed.GetProperty("nodes")[0]).ShouldBe(Fields(documented.GetProperty("nodes")[0]));
         Fields(printed.GetProperty("checks")[0]).ShouldBe(Fields(documented.GetProperty("checks")[0]));
         printed.GetProperty("status").GetString().ShouldBe("warning");
-        printed.GetProperty("checks").EnumerateArray().Select(check => check.GetProperty("id").GetString())
-            .ShouldBe(
-                DocumentedId().Matches(section[section.IndexOf("| Check |", StringComparison.Ordinal)..section.IndexOf("```json", StringComparison.Ordinal)])
-                    .Select(match => match.Value));
+        var checkTable = section[section.IndexOf("| Check |", StringComparison.Ordinal)..section.IndexOf("```json", StringComparison.Ordinal)];
+        var documentedIds = DocumentedId().Matches(checkTable).Select(match => match.Value);
+        printed.GetProperty("checks").EnumerateArray().Select(check => check.GetProperty("id").GetString()).ShouldBe(documentedIds);
         await DoctorRunner.ShouldBeEmptyAsync(redis);
     }
 
@@ -40,7 +39,7 @@ public sealed partial class DoctorCommandTests
 
         var result = await Redislock.RunAsync(redis, ["doctor", .. options]);
 
-        result.ExitCode.ShouldBe(78, result.Error);
+        result.ExitCode.ShouldBe(ExitStatus.CheckFailed, result.Error);
         result.Output.ShouldStartWith(first);
         await DoctorRunner.ShouldBeEmptyAsync(redis);
     }
@@ -52,11 +51,12 @@ public sealed partial class DoctorCommandTests
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(["allkeys", "allchannels", "allcommands", "-publish"]);
         await using var doctor = Redislock.Start(redis.Server, "doctor");
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("KEYS", "*:token")).Items.Count > 0, "a lock was granted");
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("KEYS", "*:token")).Items.Count > 0, "a lock was acquired");
 
         doctor.Signal(Redislock.Int);
 
-        (await doctor.WaitForExitAsync()).ShouldBe(new Redislock.Result(130, "", "redislock: The examination was interrupted. No key of this run is left.\n"));
+        (await doctor.WaitForExitAsync())
+            .ShouldBe(new Redislock.Result(ExitStatus.Interrupted, "", "redislock: The examination was interrupted. No key of this run is left.\n"));
         await DoctorRunner.ShouldBeEmptyAsync(redis.Server);
     }
 

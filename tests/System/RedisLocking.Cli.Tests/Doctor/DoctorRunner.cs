@@ -25,7 +25,7 @@ internal static class DoctorRunner
     public static async Task<string> UnavailableAsync(string redis, TimeSpan? timeout = null)
     {
         var failure = await Should.ThrowAsync<CommandException>(RunAsync(redis, timeout));
-        failure.ExitCode.ShouldBe(69);
+        failure.ExitCode.ShouldBe(ExitStatus.Unavailable);
         return failure.Message;
     }
 
@@ -36,7 +36,9 @@ internal static class DoctorRunner
 
     /// <summary>Asserts that all other checks passed or were skipped. Timing-dependent checks can also produce warnings.</summary>
     public static void ShouldHaveOnly(this Diagnosis diagnosis, params (string Id, Status Status)[] expected) =>
-        diagnosis.Checks.Where(check => check.Status > (TimingDependentChecks.Contains(check.Id) ? Status.Warning : Status.Ok)).Select(check => (check.Id, check.Status))
+        diagnosis.Checks
+            .Where(check => check.Status > (TimingDependentChecks.Contains(check.Id) ? Status.Warning : Status.Ok))
+            .Select(check => (check.Id, check.Status))
             .ShouldBe(expected, DiagnosisText.FormatLines(diagnosis));
 
     public static async Task ShouldBeEmptyAsync(params IEnumerable<RedisServer> servers)

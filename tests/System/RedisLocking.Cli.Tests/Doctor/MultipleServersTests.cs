@@ -25,7 +25,8 @@ public sealed class MultipleServersTests
         diagnosis.Check("replicas").Advice!.ShouldContain("min-replicas-to-write");
         diagnosis.Check("replica-acks").Status.ShouldBeOneOf(Status.Ok, Status.Warning);
         await DoctorRunner.ShouldBeEmptyAsync(redis.Primary);
-        (await Should.ThrowAsync<CommandException>(DoctorRunner.RunAsync(redis.Sentinels[0].Endpoint))).Message.ShouldContain("is a Sentinel, so add serviceName=");
+        (await Should.ThrowAsync<CommandException>(DoctorRunner.RunAsync(redis.Sentinels[0].Endpoint)))
+            .Message.ShouldContain("is a Sentinel, so add serviceName=");
     }
 
     [Fact]
@@ -41,7 +42,7 @@ public sealed class MultipleServersTests
         await Eventually.BecomesTrueAsync(
             async () => (await sentinel.CliAsync("SENTINEL", "REPLICAS", RedisWithSentinels.ServiceName)).Items.Select(RedisInfo.Pairs)
                 .Any(fields => fields["name"] == replica.Endpoint && fields["flags"]!.Contains("s_down", StringComparison.Ordinal)),
-            "the Sentinel takes the replica for down");
+            "the Sentinel considers the replica down");
 
         var check = (await DoctorRunner.RunAsync($"{redis.SentinelConnectionString},user=app,password=secret")).Check("sentinels");
 

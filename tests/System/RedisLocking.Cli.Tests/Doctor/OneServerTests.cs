@@ -52,7 +52,7 @@ public sealed class OneServerTests
     }
 
     [Fact]
-    public async Task A_primary_without_its_required_replicas_fails_with_advice()
+    public async Task Doctor_fails_with_advice_when_a_primary_lacks_its_required_replicas()
     {
         await using var redis = await RedisServer.StartAsync(new() { ExtraArguments = ["--min-replicas-to-write", "1"] });
 
@@ -82,7 +82,7 @@ public sealed class OneServerTests
             await interruption.CancelAsync();
             await ((Task)running).WithTestTimeout().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-            // The first script might be part of the read-only survey, which needs no cleanup.
+            // The first script might be part of the read-only topology discovery, which needs no cleanup.
             examination.CleanupResult?.ShouldBe(Verdict.Ok("No key of this run is left."));
         }));
 
@@ -116,11 +116,11 @@ public sealed class OneServerTests
         await redis.CliAsync("ACL", "SETUSER", "default", "-publish");
         await using var examination = DoctorRunner.Create(redis.ConnectionString, DoctorRunner.ShortTimeout);
         var running = examination.RunAsync(CancellationToken.None);
-        await Eventually.BecomesTrueAsync(async () => (await redis.CliAsync("KEYS", "*:token")).Items.Count > 0, "a lock was granted");
+        await Eventually.BecomesTrueAsync(async () => (await redis.CliAsync("KEYS", "*:token")).Items.Count > 0, "a lock was acquired");
 
         await redis.KillAsync();
 
-        (await Should.ThrowAsync<CommandException>(running)).ExitCode.ShouldBe(69);
+        (await Should.ThrowAsync<CommandException>(running)).ExitCode.ShouldBe(ExitStatus.Unavailable);
         examination.CleanupResult!.Summary.ShouldStartWith("Keys of this run might remain");
         examination.CleanupResult.Advice!.ShouldMatch("start with locks:wake:doctor-[0-9a-f]{8}: or store:revision:doctor-");
     }

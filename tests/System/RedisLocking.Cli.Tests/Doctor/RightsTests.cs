@@ -19,7 +19,7 @@ public sealed class RightsTests
             .ShouldBe(Documented.Where(rule => rule.StartsWith('+') && !rule.StartsWith("+@", StringComparison.Ordinal)), ignoreOrder: true);
 
     [Fact]
-    public async Task With_the_documented_permissions_all_features_pass()
+    public async Task Doctor_passes_all_features_with_the_documented_permissions()
     {
         var (diagnosis, remainingKeys) = await ExamineAsync(Documented);
 
@@ -98,7 +98,8 @@ public sealed class RightsTests
         rights.Summary.ShouldStartWith("Authentication as 'app' failed");
     }
 
-    private static async Task<(Diagnosis Diagnosis, List<(string Name, long Ttl)> RemainingKeys)> ExamineAsync(IEnumerable<string> rules, TimeSpan? timeout = null)
+    private static async Task<(Diagnosis Diagnosis, List<(string Name, long Ttl)> RemainingKeys)> ExamineAsync(
+        IEnumerable<string> rules, TimeSpan? timeout = null)
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(rules);

@@ -7,7 +7,7 @@ namespace RedisLocking.Cli.Tests.Doctor;
 public sealed class VendorTests
 {
     [Fact]
-    public async Task On_a_sharded_endpoint_all_features_pass()
+    public async Task Doctor_passes_all_features_on_a_sharded_endpoint()
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloudSharded);
 

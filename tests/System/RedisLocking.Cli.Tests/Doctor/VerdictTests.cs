@@ -15,7 +15,8 @@ public sealed class VerdictTests
     [InlineData("maxmemory_policy:volatile-lru", "Failed")]
     [InlineData("maxmemory-policy=allkeys-lfu maxmemory=0", "Warning")]
     [InlineData("maxmemory:0", "Unknown")]
-    public void Eviction_status_depends_on_the_policy_and_maxmemory(string replyFields, string status) => EvictionPolicyCheck.Check(CreateNode(replyFields)).Status.ToString().ShouldBe(status);
+    public void Eviction_status_depends_on_the_policy_and_maxmemory(string replyFields, string status) =>
+        EvictionPolicyCheck.Check(CreateNode(replyFields)).Status.ToString().ShouldBe(status);
 
     [Theory]
     [InlineData("used_memory:5000 maxmemory:0", true, "Ok")]
@@ -38,7 +39,8 @@ public sealed class VerdictTests
     [InlineData("aof_enabled:1 aof_last_write_status:err appendfsync=always", "Failed")]
     [InlineData("aof_enabled:1", "Unknown")]
     [InlineData("", "Unknown")]
-    public void Persistence_status_depends_on_the_append_only_settings(string replyFields, string status) => PersistenceCheck.Check(CreateNode(replyFields)).Status.ToString().ShouldBe(status);
+    public void Persistence_status_depends_on_the_append_only_settings(string replyFields, string status) =>
+        PersistenceCheck.Check(CreateNode(replyFields)).Status.ToString().ShouldBe(status);
 
     [Theory]
     [InlineData("connected_slaves:0", "Ok")]
@@ -67,17 +69,20 @@ public sealed class VerdictTests
     [InlineData(0, null, 1, "b:1 does not allow TIME.")]
     public void Clock_comparison_accounts_for_measurement_error(int a, int? b, int error, string summary)
     {
-        Node WithClock(string host, int? ahead) =>
-            new(new DnsEndPoint(host, 1), IsPrimary: true) { Clock = ahead is { } known ? new(TimeSpan.FromMilliseconds(known), TimeSpan.FromMilliseconds(error)) : null };
+        Node CreateNodeWithClock(string host, int? ahead) => new(new DnsEndPoint(host, 1), IsPrimary: true)
+        {
+            Clock = ahead is { } known ? new(TimeSpan.FromMilliseconds(known), TimeSpan.FromMilliseconds(error)) : null,
+        };
 
-        ClockCheck.Check([WithClock("a", a), WithClock("b", b)]).Summary.ShouldStartWith(summary);
+        ClockCheck.Check([CreateNodeWithClock("a", a), CreateNodeWithClock("b", b)]).Summary.ShouldStartWith(summary);
     }
 
     [Theory]
     [InlineData(1, "Ok")]
     [InlineData(80, "Warning")]
     public void Latency_status_depends_on_the_median(int median, string status) =>
-        LatencyCheck.Check([CreateNode("") with { RoundTrips = [TimeSpan.Zero, TimeSpan.FromMilliseconds(median), TimeSpan.FromSeconds(1)] }]).Status.ToString()
+        LatencyCheck.Check([CreateNode("") with { RoundTrips = [TimeSpan.Zero, TimeSpan.FromMilliseconds(median), TimeSpan.FromSeconds(1)] }])
+            .Status.ToString()
             .ShouldBe(status);
 
     [Fact]
@@ -91,6 +96,9 @@ public sealed class VerdictTests
             ])
             .ShouldBe(Verdict.Failed("On c, d: Bad. On b: Silent.", "Fix. Ask."));
 
-    private static Node CreateNode(string replyFields) =>
-        new(new DnsEndPoint("a", 1), IsPrimary: true) { Info = Node.ParsePairs(replyFields.Split(' '), ':'), Settings = Node.ParsePairs(replyFields.Split(' '), '=') };
+    private static Node CreateNode(string replyFields) => new(new DnsEndPoint("a", 1), IsPrimary: true)
+    {
+        Info = Node.ParsePairs(replyFields.Split(' '), ':'),
+        Settings = Node.ParsePairs(replyFields.Split(' '), '='),
+    };
 }

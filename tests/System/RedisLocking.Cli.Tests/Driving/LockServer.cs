@@ -9,11 +9,12 @@ namespace RedisLocking.Cli.Tests.Driving;
 internal sealed class LockServer : IAsyncDisposable
 {
     private const string Launcher =
-        """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec dotnet "$@" """;
+        """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) """
+            + """</dev/null >/dev/null 2>&1 & exec dotnet "$@" """;
 
     private static readonly string ServerAssembly = typeof(LockServer).Assembly
         .GetCustomAttributes<AssemblyMetadataAttribute>()
-        .Single(one => one.Key == "Server").Value!;
+        .Single(metadata => metadata.Key == "Server").Value!;
 
     private readonly Process _process;
 
@@ -39,10 +40,11 @@ internal sealed class LockServer : IAsyncDisposable
             "--urls",
             address,
             "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information",
-            .. settings.Select(one => $"--{one}"),
+            .. settings.Select(setting => $"--{setting}"),
         ];
         var process = Process.Start(new ProcessStartInfo("/bin/sh", command) { RedirectStandardOutput = true })!;
-        var server = new LockServer(process, await AddressAsync(process.StandardOutput));
+        var listenAddress = await AddressAsync(process.StandardOutput);
+        var server = new LockServer(process, listenAddress);
         using var http = new HttpClient();
         await Eventually.BecomesTrueAsync(() => server.IsReadyAsync(http), "the lock service was ready", TimeSpan.FromMinutes(2));
         return server;
@@ -84,7 +86,8 @@ internal sealed class LockServer : IAsyncDisposable
         const string listening = "Now listening on: ";
         while (await output.ReadLineAsync().WithTestTimeout() is { } line)
         {
-            if (line.IndexOf(listening, StringComparison.Ordinal) is var start and >= 0)
+            var start = line.IndexOf(listening, StringComparison.Ordinal);
+            if (start >= 0)
             {
                 _ = output.BaseStream.CopyToAsync(Stream.Null);
                 return line[(start + listening.Length)..].Trim();

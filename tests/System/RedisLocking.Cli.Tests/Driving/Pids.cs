@@ -5,7 +5,7 @@ namespace RedisLocking.Cli.Tests.Driving;
 /// <summary>Inspects Linux processes by ID.</summary>
 internal static class Pids
 {
-    /// <summary>Returns whether a process is running and isn't a zombie. A container's init process might never reap zombies.</summary>
+    /// <summary>Determines whether a process is running and isn't a zombie. A container's init process might never reap zombies.</summary>
     public static bool IsAlive(int id)
     {
         try

@@ -12,9 +12,17 @@ internal sealed partial class Redislock : IAsyncDisposable
 {
     // redislock replaces the shell, so it keeps the shell's process ID. A watchdog checks once per second whether the test process is still running.
     private const string Launcher =
-        """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec "$@" """;
+        """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) """
+            + """</dev/null >/dev/null 2>&1 & exec "$@" """;
 
-    public const int Hup = 1, Int = 2, Quit = 3, Usr1 = 10, Usr2 = 12, Term = 15, Continue = 18;
+    // Linux signal numbers.
+    public const int Hup = 1;
+    public const int Int = 2;
+    public const int Quit = 3;
+    public const int Usr1 = 10;
+    public const int Usr2 = 12;
+    public const int Term = 15;
+    public const int Continue = 18;
 
     /// <summary>
     /// Runs a program as PID 1 of a new namespace, as in a container. This requires root. The namespace is destroyed when the launcher exits.
@@ -24,7 +32,7 @@ internal sealed partial class Redislock : IAsyncDisposable
     /// <summary>The command that starts redislock: the .NET tool, or the file in <c>REDISLOCK_UNDER_TEST</c>.</summary>
     public static readonly IReadOnlyList<string> Command = Environment.GetEnvironmentVariable("REDISLOCK_UNDER_TEST") is { Length: > 0 } file
         ? [Path.GetFullPath(file)]
-        : ["dotnet", typeof(Redislock).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "Tool").Value!];
+        : ["dotnet", typeof(Redislock).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(metadata => metadata.Key == "Tool").Value!];
 
     private readonly Process _process;
     private readonly Task<string> _error;
@@ -49,7 +57,10 @@ internal sealed partial class Redislock : IAsyncDisposable
 
     /// <summary>Starts redislock as PID 1. <see cref="Id"/> identifies its parent outside the namespace.</summary>
     public static Redislock StartAsFirst(RedisServer server, params IEnumerable<string> arguments) =>
-        StartBy(Launcher.Replace("exec ", $"exec {AsFirst} ", StringComparison.Ordinal), new() { ["REDISLOCK_REDIS"] = server.ConnectionString }, arguments);
+        StartBy(
+            Launcher.Replace("exec ", $"exec {AsFirst} ", StringComparison.Ordinal),
+            new() { ["REDISLOCK_REDIS"] = server.ConnectionString },
+            arguments);
 
     /// <summary>Starts redislock with additional environment variables. A null value removes a variable.</summary>
     public static Redislock StartWith(Dictionary<string, string?> environment, params IEnumerable<string> arguments) =>
@@ -81,7 +92,10 @@ internal sealed partial class Redislock : IAsyncDisposable
     {
         var line = await _process.StandardOutput.ReadLineAsync().WithTestTimeout();
         if (line is null)
-            throw new InvalidOperationException($"redislock exited with code {(await WaitForExitAsync()).ExitCode}. Standard error: {await _error.WithTestTimeout()}");
+        {
+            var result = await WaitForExitAsync();
+            throw new InvalidOperationException($"redislock exited with code {result.ExitCode}. Standard error: {result.Error}");
+        }
         _consumedOutput.AppendLine(line);
         return line;
     }
@@ -114,7 +128,9 @@ internal sealed partial class Redislock : IAsyncDisposable
     {
         var output = _process.StandardOutput.ReadToEndAsync();
         await _process.WaitForExitAsync().WaitAsync(timeout ?? TimeSpan.FromMinutes(1));
-        return new Result(_process.ExitCode, _consumedOutput + await output.WithTestTimeout(), await _error.WithTestTimeout());
+        var remainingOutput = await output.WithTestTimeout();
+        var error = await _error.WithTestTimeout();
+        return new Result(_process.ExitCode, _consumedOutput + remainingOutput, error);
     }
 
     public async ValueTask DisposeAsync()

@@ -49,7 +49,8 @@ internal sealed class ScriptedService : IAsyncDisposable
                 context.Request.Headers["Idempotency-Key"],
                 await body.ReadToEndAsync());
             _requests.Enqueue(request);
-            if (script(request) is not { } response)
+            var response = script(request);
+            if (response is null)
                 continue;
             context.Response.StatusCode = response.Status;
             context.Response.ContentType = response is { Status: >= 400, Body: not "" } ? "application/problem+json" : "application/json";

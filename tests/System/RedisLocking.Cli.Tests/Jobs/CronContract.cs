@@ -40,7 +40,8 @@ public abstract class CronContract
         (await succeeding.NextLineAsync()).ShouldBe("3");
         await succeeding.WriteAsync("0\n");
 
-        ((await failing.WaitForExitAsync()).ExitCode, (await succeeding.WaitForExitAsync()).ExitCode).ShouldBe((7, 0));
+        (await failing.WaitForExitAsync()).ExitCode.ShouldBe(7);
+        (await succeeding.WaitForExitAsync()).ExitCode.ShouldBe(0);
         GetSkipReason(await spare.WaitForExitAsync()).ShouldBe("already-completed");
     }
 
@@ -50,12 +51,12 @@ public abstract class CronContract
         await using var stopped = StartHost(_due, "trap 'exit 0' TERM; echo begun; while :; do sleep 0.1; done", "--attempts", "1");
         await stopped.NextLineAsync();
         stopped.Signal(Redislock.Term);
-        (await stopped.WaitForExitAsync()).ExitCode.ShouldBe(143);
+        (await stopped.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
 
         (await RunAsync("exit 3", "--attempts", "1")).ExitCode.ShouldBe(3);
         var givenUp = await RunAsync("echo ran", "--attempts", "1");
 
-        (givenUp.ExitCode, givenUp.Output).ShouldBe((79, ""));
+        (givenUp.ExitCode, givenUp.Output).ShouldBe((ExitStatus.AttemptsExhausted, ""));
         givenUp.Error.ShouldContain("has no attempts left");
     }
 
@@ -69,7 +70,7 @@ public abstract class CronContract
 
         await broken.WriteAsync("0\n");
 
-        (await broken.WaitForExitAsync()).ExitCode.ShouldBe(76);
+        (await broken.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
         (await RunAsync("echo $REDISLOCK_ATTEMPT")).Output.ShouldBe("2\n");
     }
 
@@ -81,7 +82,7 @@ public abstract class CronContract
 
         await using var same = StartHost(_due.AddMinutes(-1), "echo ran", "--wait", "0", "--json");
         GetSkipReason(await same.WaitForExitAsync()).ShouldBe("busy");
-        (await RunAsync("echo ran", "--wait", "0")).ExitCode.ShouldBe(75);
+        (await RunAsync("echo ran", "--wait", "0")).ExitCode.ShouldBe(ExitStatus.Conflict);
     }
 
     [Fact]

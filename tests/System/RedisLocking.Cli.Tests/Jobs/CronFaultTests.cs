@@ -12,13 +12,20 @@ public sealed class CronFaultTests
     public async Task Every_cron_step_is_retried_after_an_outage_and_a_recorded_run_succeeds()
     {
         var failed = new HashSet<string>();
-        await using var service = new ScriptedService(request => failed.Add(request.Path) ? Outage(request.Path) : GetStep(request.Path) switch
+        await using var service = new ScriptedService(request =>
         {
-            "job" when request.Method == "GET" => Status(_due),
-            "job" => Granted,
-            "begin" => new Response(200, """{"attempt":1}"""),
-            "complete" => new Response(204),
-            _ => request.Method == "DELETE" ? Problem(410, "lease-gone") : Granted,
+            var isFirstAttempt = failed.Add(request.Path);
+            if (isFirstAttempt)
+                return Outage(request.Path);
+
+            return GetStep(request.Path) switch
+            {
+                "job" when request.Method == "GET" => Status(_due),
+                "job" => Granted,
+                "begin" => new Response(200, """{"attempt":1}"""),
+                "complete" => new Response(204),
+                _ => request.Method == "DELETE" ? Problem(410, "lease-gone") : Granted,
+            };
         });
 
         (await RunAsync(service)).ShouldBe(new Redislock.Result(0, "ran\n", ""));
@@ -47,11 +54,11 @@ public sealed class CronFaultTests
 
         var result = await RunAsync(service);
 
-        (result.ExitCode, result.Output).ShouldBe((75, ""));
+        (result.ExitCode, result.Output).ShouldBe((ExitStatus.Conflict, ""));
     }
 
     [Fact]
-    public async Task A_host_whose_clock_is_ahead_waits_for_the_clock_of_the_store()
+    public async Task Host_whose_clock_is_ahead_waits_for_the_clock_of_the_store()
     {
         var times = new List<long>();
         await using var service = new ScriptedService(request =>
@@ -74,7 +81,7 @@ public sealed class CronFaultTests
 
         var result = await RunAsync(service);
 
-        result.ExitCode.ShouldBe(64);
+        result.ExitCode.ShouldBe(ExitStatus.Usage);
         result.Error.ShouldContain(expectedError);
         service.Requests.ShouldHaveSingleItem();
     }

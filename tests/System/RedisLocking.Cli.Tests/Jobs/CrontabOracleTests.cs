@@ -17,12 +17,14 @@ public sealed class CrontabOracleTests
                 var expected = walk.Find(plain);
 
                 // Check all occurrences near a clock change, and about 50 others.
-                for (var (index, stride) = (0, (expected.Count / 50) + 1); index < expected.Count - 1; index++)
+                var stride = (expected.Count / 50) + 1;
+                for (var index = 0; index < expected.Count - 1; index++)
                 {
                     var due = expected[index];
                     if (index % stride != 0 && !IsNearChange(walk, due))
                         continue;
-                    if (crontab.GetOccurrence(due.AddSeconds(1.5)) is var found && found != new Occurrence(due, expected[index + 1] - due))
+                    var found = crontab.GetOccurrence(due.AddSeconds(1.5));
+                    if (found != new Occurrence(due, expected[index + 1] - due))
                         Assert.Fail($"{plain.Expression} in {walk.Zone.Id} at {due:u} is {found}, with {found.UntilNext} until the next one.");
                 }
             }

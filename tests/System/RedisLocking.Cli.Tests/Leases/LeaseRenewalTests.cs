@@ -54,7 +54,7 @@ public sealed class LeaseRenewalTests
     [Fact]
     public async Task Renewal_is_retried_during_an_outage_until_the_warning_time()
     {
-        var store = new ScriptedBackend(_ => throw new LockUnavailableException("job", "Redis is away."));
+        var store = new ScriptedBackend(_ => throw new LockUnavailableException("job", "Redis is unavailable."));
         var lost = CreateRenewal(store).RenewUntilLostAsync(CancellationToken.None);
 
         await AdvanceAsync(10, () => store.Renewals == 1);
@@ -63,13 +63,13 @@ public sealed class LeaseRenewalTests
         lost.IsCompleted.ShouldBeFalse();
         await AdvanceAsync(1, () => lost.IsCompleted);
 
-        (await lost).ShouldBe(new LeaseLoss("Redis is away.", TimeSpan.FromSeconds(10)));
+        (await lost).ShouldBe(new LeaseLoss("Redis is unavailable.", TimeSpan.FromSeconds(10)));
     }
 
     [Fact]
     public async Task Successful_renewal_after_failures_keeps_the_lease()
     {
-        var store = new ScriptedBackend(number => number < 3 ? throw new LockUnavailableException("job", "Redis is away.") : Task.FromResult(true));
+        var store = new ScriptedBackend(number => number < 3 ? throw new LockUnavailableException("job", "Redis is unavailable.") : Task.FromResult(true));
         using var stop = new CancellationTokenSource();
         var lost = CreateRenewal(store).RenewUntilLostAsync(stop.Token);
 
@@ -124,12 +124,13 @@ public sealed class LeaseRenewalTests
         (await lease.RenewUntilLostAsync(CancellationToken.None).WithTestTimeout()).ShouldNotBeNull().Remaining.ShouldBe(TimeSpan.FromSeconds(-2));
     }
 
-    private LeaseRenewal CreateRenewal(ScriptedBackend store) => new(store, new AcquiredLease("handle", "job", 1, Times.Ttl, _time.GetTimestamp()), Times, _time);
+    private LeaseRenewal CreateRenewal(ScriptedBackend store) =>
+        new(store, new AcquiredLease("handle", "job", 1, Times.Ttl, _time.GetTimestamp()), Times, _time);
 
     private async Task AdvanceAsync(double seconds, Func<bool> until)
     {
         await _time.UntilArmedAsync();
         _time.Advance(TimeSpan.FromSeconds(seconds));
-        await Eventually.BecomesTrueAsync(until, "the lease acted");
+        await Eventually.BecomesTrueAsync(until, "the renewal loop has reached the expected state");
     }
 }

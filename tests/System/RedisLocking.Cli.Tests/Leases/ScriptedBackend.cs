@@ -9,7 +9,11 @@ internal sealed class ScriptedBackend(Func<int, Task<bool>> renew) : ILockBacken
 
     public IJobBackend Jobs => throw new NotSupportedException();
 
-    public Task<bool> RenewAsync(string handle, CancellationToken cancellationToken) => renew(++Renewals);
+    public Task<bool> RenewAsync(string handle, CancellationToken cancellationToken)
+    {
+        Renewals++;
+        return renew(Renewals);
+    }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 

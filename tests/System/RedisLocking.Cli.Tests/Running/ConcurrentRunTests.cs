@@ -19,7 +19,8 @@ public sealed class ConcurrentRunTests(RedisServerFixture redis) : IClassFixture
         using var journal = new Journal();
         var runs = Enumerable.Range(0, RunCount)
             .Select(
-                number => Redislock.Start(redis.Server, ["run", "--key", "crowd", "--wait", "forever", "--", .. journal.Command($"{number}", pause: "0.01")]))
+                number => Redislock.Start(
+                    redis.Server, ["run", "--key", "crowd", "--wait", "forever", "--", .. journal.Command($"{number}", pause: "0.01")]))
             .ToList();
         try
         {

@@ -75,7 +75,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         Pids.IsAlive(Pids.Parse(await leader.NextLineAsync())).ShouldBeTrue();
         leader.Signal(Redislock.Int);
         var result = await leader.WaitForExitAsync();
-        result.ExitCode.ShouldBe(130);
+        result.ExitCode.ShouldBe(ExitStatus.Interrupted);
         result.Error.ShouldContain("the leadership of election 'lost' is lost: it was taken away, or its TTL has passed. Stopping the command.");
         result.Error.ShouldContain(
             "the leadership of election 'lost' was lost, and the command was killed because it did not exit in time (137). redislock is a candidate again.");
@@ -90,7 +90,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         (await Redislock.RunAsync(redis.Server, "break", "once", "--yes")).ExitCode.ShouldBe(0);
 
         var result = await leader.WaitForExitAsync();
-        result.ExitCode.ShouldBe(76);
+        result.ExitCode.ShouldBe(ExitStatus.Lost);
         result.Error.ShouldContain("the leadership of election 'once' was lost, and the command exited (143).");
         result.Error.ShouldNotContain("candidate");
     }
@@ -99,17 +99,17 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
     public async Task Leader_that_received_SIGTERM_does_not_campaign_again()
     {
         await using var leader = Redislock.Start(
-            redis.Server, "elect", "--name", "told", "--grace", "500ms",
-            "--", "sh", "-c", "trap '' TERM; trap 'echo heard' USR1; echo leads; while :; do sleep 0.1; done");
+            redis.Server, "elect", "--name", "terminated", "--grace", "500ms",
+            "--", "sh", "-c", "trap '' TERM; trap 'echo received' USR1; echo leads; while :; do sleep 0.1; done");
         await leader.NextLineAsync();
 
         leader.Signal(Redislock.Term);
         leader.Signal(Redislock.Usr1);
-        (await leader.NextLineAsync()).ShouldBe("heard");
-        (await Redislock.RunAsync(redis.Server, "break", "told", "--yes")).ExitCode.ShouldBe(0);
+        (await leader.NextLineAsync()).ShouldBe("received");
+        (await Redislock.RunAsync(redis.Server, "break", "terminated", "--yes")).ExitCode.ShouldBe(0);
 
-        (await leader.WaitForExitAsync()).ExitCode.ShouldBe(143);
-        (await redis.Server.CliAsync("EXISTS", "locks:{told}")).Number.ShouldBe(0);
+        (await leader.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
+        (await redis.Server.CliAsync("EXISTS", "locks:{terminated}")).Number.ShouldBe(0);
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
         candidate.Signal(Redislock.Term);
 
-        (await candidate.WaitForExitAsync()).ExitCode.ShouldBe(143);
+        (await candidate.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
         (await redis.Server.CliAsync("ZCARD", "locks:{leaves}:queue")).Number.ShouldBe(0);
     }
 
@@ -167,7 +167,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         await using var once = Redislock.StartWith(
             new() { ["REDISLOCK_REDIS"] = late.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" },
             ["elect", "--once", "--name", "late", .. BlockingCommand]);
-        (await once.WaitForExitAsync()).ExitCode.ShouldBe(69);
+        (await once.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Unavailable);
         await candidate.WaitForErrorAsync("Retrying.");
 
         await late.RestartAsync();

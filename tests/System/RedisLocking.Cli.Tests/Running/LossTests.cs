@@ -21,11 +21,11 @@ public sealed class LossTests
 
         var stopwatch = Stopwatch.StartNew();
         await redis.KillAsync();
-        await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command ended");
+        await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command has exited");
 
         stopwatch.Elapsed.ShouldBeLessThan(Ttl);
         var result = await run.WaitForExitAsync();
-        result.ExitCode.ShouldBe(76);
+        result.ExitCode.ShouldBe(ExitStatus.Lost);
         result.Error.ShouldContain("Stopping the command.");
         result.Error.ShouldContain("exited (143)");
     }
@@ -39,11 +39,11 @@ public sealed class LossTests
 
         var stopwatch = Stopwatch.StartNew();
         redis.Pause();
-        await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command ended");
+        await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command has exited");
 
         stopwatch.Elapsed.ShouldBeLessThan(Ttl);
         redis.Resume();
-        (await run.WaitForExitAsync()).ExitCode.ShouldBe(76);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
     }
 
     [Fact]
@@ -58,11 +58,11 @@ public sealed class LossTests
 
         var stopwatch = Stopwatch.StartNew();
         await redis.KillAsync();
-        await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child) && !Pids.IsAlive(grandchild), "the command and its child ended");
+        await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child) && !Pids.IsAlive(grandchild), "the command and its child have exited");
 
         stopwatch.Elapsed.ShouldBeLessThan(Ttl);
         var result = await run.WaitForExitAsync();
-        result.ExitCode.ShouldBe(76);
+        result.ExitCode.ShouldBe(ExitStatus.Lost);
         result.Error.ShouldContain("killed because it did not exit in time (137)");
     }
 
@@ -76,7 +76,7 @@ public sealed class LossTests
 
         await redis.KillAsync();
 
-        (await run.WaitForExitAsync()).ExitCode.ShouldBe(76);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
         Pids.IsAlive(left).ShouldBeFalse();
     }
 
@@ -104,7 +104,7 @@ public sealed class LossTests
         await redis.CliAsync("DEL", "locks:{job}");
 
         var result = await run.WaitForExitAsync();
-        result.ExitCode.ShouldBe(76);
+        result.ExitCode.ShouldBe(ExitStatus.Lost);
         result.Error.ShouldContain("it was taken away, or its TTL has passed");
     }
 
@@ -119,7 +119,7 @@ public sealed class LossTests
         await run.WriteAsync("end\n");
 
         var result = await run.WaitForExitAsync();
-        result.ExitCode.ShouldBe(76);
+        result.ExitCode.ShouldBe(ExitStatus.Lost);
         result.Error.ShouldContain("was lost before the command exited with 0");
     }
 

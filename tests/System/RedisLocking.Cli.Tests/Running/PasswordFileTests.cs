@@ -21,8 +21,16 @@ public sealed class PasswordFileTests : IDisposable
         await redis.CliAsync("ACL", "SETUSER", "job", "resetpass", ">second");
         await File.WriteAllTextAsync(_file, "\uFEFFsecond\r\n");
         (await redis.CliAsync("CLIENT", "KILL", "USER", "job")).Number.ShouldBeGreaterThan(0);
-        var left = await LeftAsync(redis);
-        await Eventually.BecomesTrueAsync(async () => left < (left = await LeftAsync(redis)), "the lease was renewed with the new password");
+        var previousTtl = await GetRemainingTtlAsync(redis);
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                var ttl = await GetRemainingTtlAsync(redis);
+                var isRenewed = ttl > previousTtl;
+                previousTtl = ttl;
+                return isRenewed;
+            },
+            "the lease was renewed with the new password");
         await run.WriteAsync("done\n");
 
         (await run.WaitForExitAsync()).ShouldBe(new Redislock.Result(0, "held\n", ""));
@@ -47,5 +55,5 @@ public sealed class PasswordFileTests : IDisposable
 
     public void Dispose() => File.Delete(_file);
 
-    private static async Task<long> LeftAsync(RedisServer redis) => (await redis.CliAsync("PTTL", "locks:{job}")).Number;
+    private static async Task<long> GetRemainingTtlAsync(RedisServer redis) => (await redis.CliAsync("PTTL", "locks:{job}")).Number;
 }

@@ -10,11 +10,11 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
     public async Task Two_runs_with_the_same_key_execute_sequentially()
     {
         using var journal = new Journal();
-        await using var one = Redislock.Start(redis.Server, ["run", "--key", "two", "--wait", "50s", "--", .. journal.Command("one")]);
-        await using var other = Redislock.Start(redis.Server, ["run", "--key", "two", "--wait", "50s", "--", .. journal.Command("other")]);
+        await using var first = Redislock.Start(redis.Server, ["run", "--key", "two", "--wait", "50s", "--", .. journal.Command("one")]);
+        await using var second = Redislock.Start(redis.Server, ["run", "--key", "two", "--wait", "50s", "--", .. journal.Command("other")]);
 
-        (await one.WaitForExitAsync()).ExitCode.ShouldBe(0);
-        (await other.WaitForExitAsync()).ExitCode.ShouldBe(0);
+        (await first.WaitForExitAsync()).ExitCode.ShouldBe(0);
+        (await second.WaitForExitAsync()).ExitCode.ShouldBe(0);
         journal.ShouldBeSequential(2);
     }
 
@@ -39,7 +39,7 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
 
         var second = await Redislock.RunAsync(redis.Server, "run", "--key", "busy", "--wait", "0", "--", "echo", "never");
 
-        second.ExitCode.ShouldBe(75);
+        second.ExitCode.ShouldBe(ExitStatus.Conflict);
         second.Output.ShouldBeEmpty();
         second.Error.ShouldBe("redislock: lock 'busy' is held by another caller.\n");
         await holder.WriteAsync("end\n");
@@ -54,7 +54,7 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
 
         var second = await Redislock.RunAsync(redis.Server, "run", "--key", "long", "--wait", "300ms", "--", "true");
 
-        second.ExitCode.ShouldBe(75);
+        second.ExitCode.ShouldBe(ExitStatus.Conflict);
         second.Error.ShouldContain("waited 300 ms");
     }
 
@@ -111,30 +111,30 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
         await reader.NextLineAsync();
 
         (await Redislock.RunAsync(redis.Server, "run", "--key", "book", "--mode", "read", "--", "true")).ExitCode.ShouldBe(0);
-        (await Redislock.RunAsync(redis.Server, "run", "--key", "book", "--mode", "write", "--", "true")).ExitCode.ShouldBe(75);
+        (await Redislock.RunAsync(redis.Server, "run", "--key", "book", "--mode", "write", "--", "true")).ExitCode.ShouldBe(ExitStatus.Conflict);
     }
 
     [Fact]
     public async Task Permits_limit_the_number_of_concurrent_runs()
     {
         string[] hold = ["run", "--key", "slots", "--permits", "2", "--", "sh", "-c", "echo held; read -r line"];
-        await using var one = Redislock.Start(redis.Server, hold);
-        await using var two = Redislock.Start(redis.Server, hold);
-        await one.NextLineAsync();
-        await two.NextLineAsync();
+        await using var first = Redislock.Start(redis.Server, hold);
+        await using var second = Redislock.Start(redis.Server, hold);
+        await first.NextLineAsync();
+        await second.NextLineAsync();
 
-        (await Redislock.RunAsync(redis.Server, hold)).ExitCode.ShouldBe(75);
+        (await Redislock.RunAsync(redis.Server, hold)).ExitCode.ShouldBe(ExitStatus.Conflict);
     }
 
     [Fact]
     public async Task Run_writes_JSON_events_to_standard_error()
     {
-        var result = await Redislock.RunAsync(redis.Server, "run", "--json", "--key", "told", "--", "sh", "-c", "exit 4");
+        var result = await Redislock.RunAsync(redis.Server, "run", "--json", "--key", "events", "--", "sh", "-c", "exit 4");
 
         result.Output.ShouldBeEmpty();
         var lines = result.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         lines.Length.ShouldBe(2);
-        lines[0].ShouldStartWith("""{"event":"acquired","name":"told","token":""");
+        lines[0].ShouldStartWith("""{"event":"acquired","name":"events","token":""");
         lines[1].ShouldEndWith("""
             "exitCode":4}
             """);

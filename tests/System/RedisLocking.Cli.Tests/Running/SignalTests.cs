@@ -37,24 +37,24 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
 
         run.Signal(Redislock.Term);
 
-        (await run.WaitForExitAsync()).ExitCode.ShouldBe(143);
-        await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(grandchild), "the command's child ended");
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
+        await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(grandchild), "the command's child has exited");
     }
 
     [Fact]
     public async Task Command_terminated_by_a_signal_results_in_128_plus_the_signal_number()
     {
-        await using var run = Redislock.Start(redis.Server, "run", "--key", "ended by it", "--", "sh", "-c", "echo ready; exec sleep 300");
+        await using var run = Redislock.Start(redis.Server, "run", "--key", "terminated", "--", "sh", "-c", "echo ready; exec sleep 300");
         await run.NextLineAsync();
 
         run.Signal(Redislock.Int);
 
-        (await run.WaitForExitAsync()).ExitCode.ShouldBe(130);
-        (await Redislock.RunAsync(redis.Server, "run", "--key", "ended by it", "--", "true")).ExitCode.ShouldBe(0);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Interrupted);
+        (await Redislock.RunAsync(redis.Server, "run", "--key", "terminated", "--", "true")).ExitCode.ShouldBe(0);
     }
 
     [Fact]
-    public async Task The_second_interrupt_kills_a_command_that_ignores_the_first()
+    public async Task Second_interrupt_kills_a_command_that_ignores_the_first()
     {
         await using var run = Redislock.Start(redis.Server, "run", "--key", "stubborn", "--", "sh", "-c", IgnoresSignals);
         var child = Pids.Parse(await run.NextLineAsync());
@@ -64,7 +64,7 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
         Pids.IsAlive(child).ShouldBeTrue();
         run.Signal(Redislock.Int);
 
-        (await run.WaitForExitAsync()).ExitCode.ShouldBe(137);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Killed);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
 
         waiter.Signal(Redislock.Term);
 
-        (await waiter.WaitForExitAsync()).ExitCode.ShouldBe(143);
+        (await waiter.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
         (await redis.Server.CliAsync("ZCARD", "locks:{queue}:queue")).Number.ShouldBe(0);
     }
 
@@ -94,7 +94,7 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
         var inside = Pids.Parse(await run.NextLineAsync());
 
         Redislock.Signal(inside, Redislock.Hup);
-        await run.WriteAsync("go on\n");
+        await run.WriteAsync("continue\n");
 
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(5);
     }

@@ -35,7 +35,7 @@ public sealed class WaitTests
 
         await redis.KillAsync();
 
-        (await run.WaitForExitAsync()).ExitCode.ShouldBe(69);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Unavailable);
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class WaitTests
 
         var result = await Redislock.RunAsync(redis, "run", "--key", "job", "--wait", "forever", "--timeout", "1s", "--", "true");
 
-        result.ExitCode.ShouldBe(69);
+        result.ExitCode.ShouldBe(ExitStatus.Unavailable);
         result.Error.ShouldContain("it is unknown whether it is free");
     }
 }

@@ -33,7 +33,7 @@ public sealed class ChangedNameTests
 
         var failure = await Should.ThrowAsync<CommandException>(() => RunAsync(service, command, name));
 
-        (failure.ExitCode, failure.Message.Contains("a proxy changes the path", StringComparison.Ordinal)).ShouldBe((64, true));
+        (failure.ExitCode, failure.Message.Contains("a proxy changes the path", StringComparison.Ordinal)).ShouldBe((ExitStatus.Usage, true));
         service.Requests.Count.ShouldBe(hasJobs ? 1 : 2);
         service.Requests.ShouldAllBe(request => request.Method == "GET");
     }

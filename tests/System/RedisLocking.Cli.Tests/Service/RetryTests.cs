@@ -26,7 +26,8 @@ public sealed class RetryTests
     [InlineData(504, null)]
     public async Task Request_is_retried_with_the_same_key_and_body(int status, string? code)
     {
-        await using var service = new ScriptedService(request => request.Number > 2 ? Granted : code is null ? new Response(status) : Problem(status, code));
+        var failure = code is null ? new Response(status) : Problem(status, code);
+        await using var service = new ScriptedService(request => request.Number > 2 ? Granted : failure);
 
         (await AcquireAsync(service, Forever with { Wait = TimeSpan.FromSeconds(50) })).ShouldNotBeNull();
 
@@ -41,7 +42,8 @@ public sealed class RetryTests
     {
         await using var service = new ScriptedService(_ => Problem(status, code));
 
-        var failure = await Should.ThrowAsync<LockUnavailableException>(() => AcquireAsync(service, Forever with { Wait = TimeSpan.Zero }, timeout: 3));
+        var failure = await Should.ThrowAsync<LockUnavailableException>(
+            () => AcquireAsync(service, Forever with { Wait = TimeSpan.Zero }, timeout: 3));
 
         failure.Message.ShouldEndWith(expectedMessage);
     }
@@ -59,7 +61,12 @@ public sealed class RetryTests
     [Fact]
     public async Task Retried_request_does_not_exceed_the_total_wait()
     {
-        await using var service = new ScriptedService(request => request.Number == 1 ? Unavailable : request.Wait == "0ms" ? Held : null);
+        await using var service = new ScriptedService(request => request switch
+        {
+            { Number: 1 } => Unavailable,
+            { Wait: "0ms" } => Held,
+            _ => null,
+        });
 
         (await AcquireAsync(service, Forever with { Wait = TimeSpan.FromSeconds(2) }, timeout: 2)).ShouldBeNull();
 
@@ -113,7 +120,7 @@ public sealed class RetryTests
                 time.Advance(TimeSpan.FromSeconds(70));
                 return acquiring.IsCompleted;
             },
-            "the wait ended");
+            "the acquisition has completed");
 
         await Should.ThrowAsync<LockUnavailableException>(acquiring);
     }
@@ -151,9 +158,14 @@ public sealed class RetryTests
     }
 
     [Fact]
-    public async Task A_lease_whose_first_renewal_fails_is_released()
+    public async Task Lease_whose_first_renewal_fails_is_released()
     {
-        await using var service = new ScriptedService(request => request.Number == 1 ? Unavailable : request.Method == "PUT" ? new Response(500) : Granted);
+        await using var service = new ScriptedService(request => request switch
+        {
+            { Number: 1 } => Unavailable,
+            { Method: "PUT" } => new Response(500),
+            _ => Granted,
+        });
 
         await Should.ThrowAsync<LockUnavailableException>(() => AcquireAsync(service, Forever with { Ttl = TimeSpan.FromSeconds(1) }));
 
@@ -186,7 +198,7 @@ public sealed class RetryTests
 
         (await backend.ReleaseAsync(handle.Value, CancellationToken.None).WithTestTimeout()).ShouldBeTrue();
 
-        (await Should.ThrowAsync<CommandException>(() => backend.ReleaseAsync(handle.Value[..^4], CancellationToken.None))).ExitCode.ShouldBe(64);
+        (await Should.ThrowAsync<CommandException>(() => backend.ReleaseAsync(handle.Value[..^4], CancellationToken.None))).ExitCode.ShouldBe(ExitStatus.Usage);
         service.Requests.Count.ShouldBe(4);
     }
 
@@ -201,7 +213,7 @@ public sealed class RetryTests
         await run.NextLineAsync();
         run.Signal(Redislock.Continue);
 
-        (await run.WaitForExitAsync()).ExitCode.ShouldBe(76);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
     }
 
     private async Task<AcquiredLease?> AcquireAsync(ScriptedService service, LockRequest request, int timeout = 30)

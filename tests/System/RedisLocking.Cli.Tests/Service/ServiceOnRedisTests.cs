@@ -14,7 +14,7 @@ public sealed class ServiceOnRedisTests
         await using var run = service.Start("run", "--key", "both", "--", "sh", "-c", "echo held; read -r line");
         await run.NextLineAsync();
 
-        (await Redislock.RunAsync(redis, "run", "--key", "both", "--", "true")).ExitCode.ShouldBe(75);
+        (await Redislock.RunAsync(redis, "run", "--key", "both", "--", "true")).ExitCode.ShouldBe(ExitStatus.Conflict);
         await run.WriteAsync("end\n");
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(0);
         (await Redislock.RunAsync(redis, "run", "--key", "both", "--", "true")).ExitCode.ShouldBe(0);
@@ -27,7 +27,7 @@ public sealed class ServiceOnRedisTests
         await using var service = await LockServer.StartAsync($"Redis:ConnectionString={redis.ConnectionString}");
         await redis.KillAsync();
 
-        (await service.RunAsync("run", "--key", "k", "--timeout", "1s", "--", "true")).ExitCode.ShouldBe(69);
+        (await service.RunAsync("run", "--key", "k", "--timeout", "1s", "--", "true")).ExitCode.ShouldBe(ExitStatus.Unavailable);
     }
 
     [Fact]
@@ -50,7 +50,8 @@ public sealed class ServiceOnRedisTests
         await redis.KillAsync();
         await redis.RestartAsync();
 
-        ((await waiter.WaitForExitAsync()).Output, (await candidate.WaitForExitAsync()).Output).ShouldBe(("ran\n", "led\n"));
+        (await waiter.WaitForExitAsync()).Output.ShouldBe("ran\n");
+        (await candidate.WaitForExitAsync()).Output.ShouldBe("led\n");
 
         Task BothWaitAsync() => Eventually.BecomesTrueAsync(
             async () => (await locks.Administration.FindAsync("job"))?.Waiters > 0 && (await locks.Administration.FindAsync("lead"))?.Waiters > 0,

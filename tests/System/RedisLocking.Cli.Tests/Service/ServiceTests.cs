@@ -24,7 +24,7 @@ public sealed class ServiceTests : IAsyncLifetime
         long.Parse(await holder.NextLineAsync()).ShouldBeGreaterThan(0);
 
         var rejected = await _service.RunAsync("run", "--key", "a/b ü?", "--", "true");
-        rejected.ExitCode.ShouldBe(75);
+        rejected.ExitCode.ShouldBe(ExitStatus.Conflict);
         rejected.Error.ShouldBe("redislock: lock 'a/b ü?' is held by another caller.\n");
         await using var waiter = _service.Start(["run", "--key", "a/b ü?", "--wait", "50s", "--", .. journal.Command("waiter", "0")]);
         await Eventually.BecomesTrueAsync(
@@ -49,9 +49,9 @@ public sealed class ServiceTests : IAsyncLifetime
         var renewed = JsonDocument.Parse((await _service.RunAsync("renew", handle, "--json")).Output).RootElement;
         renewed.GetProperty("token").GetInt64().ShouldBe(acquired.GetProperty("token").GetInt64());
         (await _service.RunAsync("release", handle)).Output.ShouldBe("released\n");
-        (await _service.RunAsync("release", handle)).ExitCode.ShouldBe(76);
-        (await _service.RunAsync("renew", handle)).ExitCode.ShouldBe(76);
-        (await _service.RunAsync("release", "no-handle")).ExitCode.ShouldBe(64);
+        (await _service.RunAsync("release", handle)).ExitCode.ShouldBe(ExitStatus.Lost);
+        (await _service.RunAsync("renew", handle)).ExitCode.ShouldBe(ExitStatus.Lost);
+        (await _service.RunAsync("release", "no-handle")).ExitCode.ShouldBe(ExitStatus.Usage);
     }
 
     [Fact]
@@ -59,9 +59,9 @@ public sealed class ServiceTests : IAsyncLifetime
     {
         (await _service.RunAsync("acquire", "--key", "book", "--mode", "read")).ExitCode.ShouldBe(0);
         (await _service.RunAsync("acquire", "--key", "book", "--mode", "read")).ExitCode.ShouldBe(0);
-        (await _service.RunAsync("acquire", "--key", "book", "--mode", "write")).ExitCode.ShouldBe(75);
+        (await _service.RunAsync("acquire", "--key", "book", "--mode", "write")).ExitCode.ShouldBe(ExitStatus.Conflict);
         (await _service.RunAsync("acquire", "--key", "slots", "--permits", "1")).ExitCode.ShouldBe(0);
-        (await _service.RunAsync("acquire", "--key", "slots", "--permits", "1")).ExitCode.ShouldBe(75);
+        (await _service.RunAsync("acquire", "--key", "slots", "--permits", "1")).ExitCode.ShouldBe(ExitStatus.Conflict);
     }
 
     [Fact]
@@ -71,8 +71,9 @@ public sealed class ServiceTests : IAsyncLifetime
 
         var rejected = await _service.RunAsync("run", "--key", "report", "--mode", "read", "--", "true");
 
-        rejected.ExitCode.ShouldBe(64);
-        rejected.Error.ShouldBe("redislock: Lock 'report' is held as a mutex and was asked for as a readers-writer lock: a name stands for one kind of lock.\n");
+        rejected.ExitCode.ShouldBe(ExitStatus.Usage);
+        rejected.Error.ShouldBe(
+            "redislock: Lock 'report' is held as a mutex and was asked for as a readers-writer lock: a name stands for one kind of lock.\n");
     }
 
     [Fact]
@@ -104,7 +105,7 @@ public sealed class ServiceTests : IAsyncLifetime
 
         (await _service.RunAsync("break", "broken", "--yes")).Output.ShouldStartWith("broken: force-released from slow;");
 
-        (await run.WaitForExitAsync()).ExitCode.ShouldBe(76);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
         (await _service.RunAsync("break", "broken", "--yes")).ExitCode.ShouldBe(1);
     }
 
@@ -128,7 +129,7 @@ public sealed class ServiceTests : IAsyncLifetime
         secondLeads.IsCompleted.ShouldBeFalse();
         first.Signal(Redislock.Term);
 
-        (await first.WaitForExitAsync()).ExitCode.ShouldBe(143);
+        (await first.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
         await secondLeads;
     }
 
@@ -145,7 +146,7 @@ public sealed class ServiceTests : IAsyncLifetime
 
         JsonDocument.Parse(await line).RootElement.GetProperty("type").GetString().ShouldBe("granted");
         watch.Signal(Redislock.Term);
-        (await watch.WaitForExitAsync()).ExitCode.ShouldBe(143);
+        (await watch.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
     }
 
     [Fact]
@@ -157,10 +158,10 @@ public sealed class ServiceTests : IAsyncLifetime
 
         var stopwatch = Stopwatch.StartNew();
         await service.KillAsync();
-        await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command ended");
+        await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(child), "the command has exited");
 
         stopwatch.Elapsed.ShouldBeLessThan(TimeSpan.FromSeconds(6));
-        (await run.WaitForExitAsync()).ExitCode.ShouldBe(76);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
     }
 
     [Fact]
@@ -171,7 +172,7 @@ public sealed class ServiceTests : IAsyncLifetime
 
         var result = await run.WaitForExitAsync();
 
-        result.ExitCode.ShouldBe(69);
+        result.ExitCode.ShouldBe(ExitStatus.Unavailable);
         result.Error.ShouldContain("http://127.0.0.1:1/ could not be reached");
     }
 
@@ -185,12 +186,12 @@ public sealed class ServiceTests : IAsyncLifetime
             "Service:ApiKeys:0:Scopes:0=read");
 
         var unknown = await guarded.RunAsync("list");
-        unknown.ExitCode.ShouldBe(77);
+        unknown.ExitCode.ShouldBe(ExitStatus.AccessDenied);
         unknown.Error.ShouldContain("REDISLOCK_API_KEY");
         (await guarded.RunAsync("list", "--api-key", key)).ExitCode.ShouldBe(0);
         await using var run = Redislock.StartWith(
             new() { ["REDISLOCK_SERVER"] = guarded.Address, ["REDISLOCK_API_KEY"] = key }, "run", "--key", "k", "--", "true");
-        (await run.WaitForExitAsync()).ExitCode.ShouldBe(77);
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.AccessDenied);
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class ShardedEndpointTests
         await using var run = Redislock.Start(redis.ConnectionString, "run", "--key", "both", "--", "sh", "-c", "echo held; read -r line");
         await run.NextLineAsync();
 
-        (await service.RunAsync("run", "--key", "both", "--", "true")).ExitCode.ShouldBe(75);
+        (await service.RunAsync("run", "--key", "both", "--", "true")).ExitCode.ShouldBe(ExitStatus.Conflict);
         (await service.RunAsync("list")).Output.ShouldContain("both");
         await run.WriteAsync("end\n");
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(0);

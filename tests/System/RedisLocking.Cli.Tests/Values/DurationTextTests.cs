@@ -11,6 +11,6 @@ public sealed class DurationTextTests
     [InlineData(90_000, "90s")]
     [InlineData(120_000, "2m")]
     [InlineData(86_400_000, "24h")]
-    public void Format_AnyDuration_ReturnsTheShortestTextWithoutAFraction(double milliseconds, string text) =>
+    public void Duration_is_formatted_as_the_shortest_text_without_a_fraction(double milliseconds, string text) =>
         DurationText.Format(TimeSpan.FromMilliseconds(milliseconds)).ShouldBe(text);
 }

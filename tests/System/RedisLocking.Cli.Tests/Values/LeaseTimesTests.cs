@@ -22,5 +22,6 @@ public sealed class LeaseTimesTests
     }
 
     [Fact]
-    public void DefaultGrace_TtlOfThirtySeconds_IsTenSeconds() => LeaseTimes.DefaultGrace(TimeSpan.FromSeconds(30)).ShouldBe(TimeSpan.FromSeconds(10));
+    public void Default_grace_period_is_10_seconds_for_a_TTL_of_30_seconds() =>
+        LeaseTimes.DefaultGrace(TimeSpan.FromSeconds(30)).ShouldBe(TimeSpan.FromSeconds(10));
 }

@@ -24,7 +24,7 @@ public sealed class TypedDurationTests
     [InlineData("1h 30min 1.5s", 5_401_500)]
     [InlineData("99999999999h", 86_400_000_000)]
     [InlineData("9999999999999999999s", 86_400_000_000)]
-    public void TryParse_NumbersWithUnits_ReturnsTheDuration(string text, double milliseconds)
+    public void Numbers_with_units_are_parsed_as_a_duration(string text, double milliseconds)
     {
         TypedDuration.TryParse(text, out var duration).ShouldBeTrue();
         duration.TotalMilliseconds.ShouldBe(milliseconds);
@@ -50,5 +50,5 @@ public sealed class TypedDurationTests
     [InlineData("PT30S")]
     [InlineData("00:00:30")]
     [InlineData("1 000s")]
-    public void TryParse_InvalidText_ReturnsFalse(string text) => TypedDuration.TryParse(text, out _).ShouldBeFalse();
+    public void Invalid_duration_is_rejected(string text) => TypedDuration.TryParse(text, out _).ShouldBeFalse();
 }
