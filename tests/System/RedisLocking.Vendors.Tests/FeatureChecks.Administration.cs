@@ -41,8 +41,9 @@ public abstract partial class FeatureChecks
         var first = await HoldingFlow.StartAsync(() => locks.Mutex("a").AcquireAsync(TimeSpan.Zero));
         var second = await HoldingFlow.StartAsync(() => others.Mutex("b").AcquireAsync(TimeSpan.Zero));
 
-        var victim = await Task.WhenAny(first.Start(() => locks.Mutex("b").AcquireAsync(LongDuration)), second.Start(() => others.Mutex("a").AcquireAsync(LongDuration)))
-            .WithTestTimeout();
+        var firstWait = first.Start(() => locks.Mutex("b").AcquireAsync(LongDuration));
+        var secondWait = second.Start(() => others.Mutex("a").AcquireAsync(LongDuration));
+        var victim = await Task.WhenAny(firstWait, secondWait).WithTestTimeout();
 
         (await Should.ThrowAsync<LockDeadlockException>(victim)).Cycle.Count.ShouldBe(2);
     }
@@ -52,7 +53,8 @@ public abstract partial class FeatureChecks
     {
         var locks = OpenLocks();
         var others = OpenLocks();
-        byte[] request = [1], response = [0, 200, 255];
+        byte[] request = [1];
+        byte[] response = [0, 200, 255];
         RecordToBegin[] records = [new("payment:7", request, LongDuration), new("payment:8", request, LongDuration)];
         (await locks.Answers.FindAsync("payment:7")).ShouldBeNull();
 

@@ -12,7 +12,11 @@ public abstract partial class FeatureChecks
     public async Task With_ReplicaAcks_a_lock_is_acquired_only_while_its_replica_responds()
     {
         await UseReplicasAsync();
-        var locks = OpenLocks(options => (options.ReplicaAcks, options.ReplicaTimeout) = (1, LongDeadline));
+        var locks = OpenLocks(options =>
+        {
+            options.ReplicaAcks = 1;
+            options.ReplicaTimeout = LongDeadline;
+        });
         if (profile == VendorProfile.ElastiCacheServerless)
         {
             (await GetUnavailableMessageAsync(locks, "a")).ShouldContain("WAIT", Case.Sensitive);
@@ -40,7 +44,12 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task With_RestartHoldOff_an_unknown_server_grants_locks_only_after_the_hold_off()
     {
-        var locks = OpenLocks(options => options.Ttl = (options.RestartHoldOff = TimeSpan.FromSeconds(2)).Value);
+        var holdOff = TimeSpan.FromSeconds(2);
+        var locks = OpenLocks(options =>
+        {
+            options.RestartHoldOff = holdOff;
+            options.Ttl = holdOff;
+        });
         if (profile == VendorProfile.EqualTags)
         {
             (await GetUnavailableMessageAsync(locks, "first")).ShouldContain("RestartHoldOff needs");
@@ -93,7 +102,8 @@ public abstract partial class FeatureChecks
         {
             try
             {
-                return await (await locks.Mutex("first").AcquireAsync(LongDeadline)).ReleaseAsync();
+                var lease = await locks.Mutex("first").AcquireAsync(LongDeadline);
+                return await lease.ReleaseAsync();
             }
             catch (LockUnavailableException exception) when (exception.Message.Contains(expectedError, StringComparison.Ordinal))
             {
@@ -101,5 +111,5 @@ public abstract partial class FeatureChecks
                 return false;
             }
         },
-        "a lock is granted");
+        "a lock is acquired");
 }

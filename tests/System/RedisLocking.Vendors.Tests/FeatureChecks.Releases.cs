@@ -18,12 +18,17 @@ public abstract partial class FeatureChecks
         await Eventually.BecomesTrueAsync(
             async () =>
             {
-                var lease = await locks.Mutex($"order:{released++}").AcquireAsync(TimeSpan.Zero);
+                var lease = await locks.Mutex($"order:{released}").AcquireAsync(TimeSpan.Zero);
+                released++;
                 (await lease.ReleaseAsync()).ShouldBeTrue();
                 (await others.Administration.FindAsync(lease.Name)).ShouldBeNull();
-                return (hasCommand ? await CountNativeDeletesAsync() - before : released) >= Releases;
+                if (!hasCommand)
+                    return released >= Releases;
+
+                var nativeDeletes = await CountNativeDeletesAsync() - before;
+                return nativeDeletes >= Releases;
             },
-            "ten locks were released in the cheapest way");
+            "ten locks were released with the native command, if the server has one");
     }
 
     [Fact]

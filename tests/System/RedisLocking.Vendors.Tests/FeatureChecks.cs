@@ -55,7 +55,8 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
     private async Task<ConnectionMultiplexer> OpenClientAsync()
     {
         var protocol = profile.Topology == VendorTopology.OneServer ? "resp2" : "resp3";
-        return DisposeAfterTest(await ConnectionMultiplexer.ConnectAsync($"{_vendor.ConnectionString},protocol={protocol},connectTimeout=30000,asyncTimeout=30000"));
+        return DisposeAfterTest(
+            await ConnectionMultiplexer.ConnectAsync($"{_vendor.ConnectionString},protocol={protocol},connectTimeout=30000,asyncTimeout=30000"));
     }
 
     private T DisposeAfterTest<T>(T opened)
@@ -73,7 +74,7 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
             async () => wait.IsCompleted || await locks.Administration.FindAsync(heldLock.Name) is { Waiters: 1 },
             "the waiter is in the queue");
         if (wait.IsCompleted)
-            Assert.Fail($"The lock '{(await wait).Name}' was granted although it is held.");
+            Assert.Fail($"The lock '{(await wait).Name}' was acquired although it is held.");
         return wait;
     }
 }

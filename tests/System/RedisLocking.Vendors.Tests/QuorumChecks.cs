@@ -21,7 +21,8 @@ public sealed class QuorumChecks
             Quorum = [first.ConnectionString, second.ConnectionString, third.ConnectionString],
             OperationDeadline = TimeSpan.FromSeconds(30),
         };
-        using RedisQuorumLockProvider locks = new(options), others = new(options);
+        using var locks = new RedisQuorumLockProvider(options);
+        using var others = new RedisQuorumLockProvider(options);
         if (profile.HasSlots)
         {
             (await Should.ThrowAsync<LockUnavailableException>(() => locks.InitializeAsync())).Message.ShouldContain("sharded");

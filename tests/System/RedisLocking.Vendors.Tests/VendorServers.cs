@@ -10,8 +10,16 @@ public sealed class VendorServers : IAsyncDisposable
 {
     private readonly Dictionary<bool, Task<VendorRedis>> _started = [];
 
-    public Task<VendorRedis> GetAsync(VendorProfile profile, bool withReplicas) =>
-        _started.TryGetValue(withReplicas, out var started) ? started : _started[withReplicas] = VendorRedis.StartAsync(profile, withReplicas);
+    public Task<VendorRedis> GetAsync(VendorProfile profile, bool withReplicas)
+    {
+        if (!_started.TryGetValue(withReplicas, out var started))
+        {
+            started = VendorRedis.StartAsync(profile, withReplicas);
+            _started[withReplicas] = started;
+        }
+
+        return started;
+    }
 
     public async ValueTask DisposeAsync()
     {
