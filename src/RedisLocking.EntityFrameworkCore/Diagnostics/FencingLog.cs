@@ -95,9 +95,10 @@ internal static partial class FencingLog
     public static partial void OtherConnections(ILogger logger, string assembly, string opener, string context);
 
     [LoggerMessage(122, LogLevel.Warning,
-        "{Request} acquires its lock in a transaction of {Context} that already has a snapshot, so its reads can miss the previous holder's commit. "
-        + "The request then usually fails with a serialization error, but not every such commit can be detected. Acquire the lock before the "
-        + "transaction's first command, or use ReadCommitted. With MySqlConnector, a TransactionScope also needs UseXaTransactions=false")]
+        "{Request} uses a transaction of {Context} whose snapshot is created before the fencing token is recorded, so its reads can miss the "
+        + "previous holder's commit. The request then usually fails with a serialization error, but not every such commit can be detected. "
+        + "Use ReadCommitted, or begin the transaction after acquiring the lock, with BeginTransaction. With MySqlConnector, a ReadCommitted "
+        + "TransactionScope also needs UseXaTransactions=false")]
     public static partial void SnapshotBeforeLock(ILogger logger, string request, string context);
 
     [LoggerMessage(123, LogLevel.Warning,

@@ -138,6 +138,15 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
             DependOn(GetCurrentTransaction()!, HeldLock.FromCurrentFlow());
     }
 
+    /// <summary>Logs a warning if the guard of a <c>[Fenced]</c> handler is about to create the snapshot of the transaction that it has joined.</summary>
+    public void BeforeGuardInJoinedTransaction()
+    {
+        var unrecorded = HeldLock.FromCurrentFlow().Find(held => !held.WasRecorded);
+        var transaction = GetCurrentTransaction();
+        if (unrecorded is not null && transaction is not null && _checker.Rows.CreatesSnapshotBeforeLocking(transaction))
+            Warnings.OnSnapshotBeforeLock(unrecorded);
+    }
+
     /// <summary>Call this when a request starts inside the open transaction.</summary>
     public void OnRequestStarted(RunningRequest request)
     {

@@ -78,6 +78,12 @@ internal sealed class FenceRows(IRelationalConnection connection)
         return Provider.SnapshotLevels.Contains(hasDefaultLevel ? IsolationLevel.Unspecified : transaction.IsolationLevel);
     }
 
+    /// <summary>
+    /// Returns whether recording a token in the transaction creates its snapshot before the fence row is locked. The snapshot then misses a commit of the
+    /// previous holder for which the statement waits. The database reports that only if the commit has updated the row.
+    /// </summary>
+    public bool CreatesSnapshotBeforeLocking(GuardedTransaction transaction) => !Provider.LocksRowsWithoutSnapshot && UsesSnapshots(transaction);
+
     public SqlEffect GetEffect(string sql) => RawSql.GetEffect(sql, Database);
 
     public LockLostException CreateRejection(HeldLock held) => held.Claim.CreateRejection(Table);

@@ -52,7 +52,13 @@ internal sealed class FenceWarnings(DbContext context)
     public void OnWriteChecked(IEnumerable<HeldLock> locks) =>
         locks.FirstOrDefault(held => held.HasUnprotectedRead)?.Request.WarnOnce(FencingLog.ReadUnclaimed, ContextName);
 
-    public void OnSnapshotBeforeLock(HeldLock held) => held.Request.WarnOnce(FencingLog.SnapshotBeforeLock, ContextName);
+    /// <summary>Reports that the snapshot of a transaction can miss a commit of the previous lock holder.</summary>
+    public void OnSnapshotBeforeLock(HeldLock held)
+    {
+        // A completed request reads nothing more. Its lock is only still held for its unsaved changes.
+        if (!held.Request.HasEnded)
+            held.Request.WarnOnce(FencingLog.SnapshotBeforeLock, ContextName);
+    }
 
     public void OnUnguardedSql() => RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, ContextName);
 

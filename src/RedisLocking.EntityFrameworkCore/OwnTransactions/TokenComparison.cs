@@ -110,6 +110,8 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         {
             held.HasUnprotectedRead |= lostRecords.Contains(held);
             held.RecordedIn = check.Transaction;
+            if (check.Transaction is { } transaction && Rows.CreatesSnapshotBeforeLocking(transaction))
+                checker.Warnings.OnSnapshotBeforeLock(held);
             Rows.GetClaim(held).IsRecorded = true;
             OnPassed(held, check.Transaction is null ? RowState.Recorded : RowState.Updated, hasRecorded: true);
         }

@@ -57,6 +57,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     public Task GuardAsync(ILockLease lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
+        if (IsJoined)
+            ContextState.GetOrCreate(Context).Fence?.BeforeGuardInJoinedTransaction();
         return ContextGuard.RunAsync(watch, lease, cancellationToken);
     }
 

@@ -31,6 +31,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         EndsTransactionsUnnoticed = true,
         MakeReadOnly = "ROLLBACK; START TRANSACTION READ ONLY",
         SnapshotLevels = [IsolationLevel.Unspecified, IsolationLevel.RepeatableRead, IsolationLevel.Snapshot],
+        LocksRowsWithoutSnapshot = true,
     };
 
     private static readonly DatabaseProvider Sqlite = new(SqlFenceDialect.Sqlite, new("TEXT", "INTEGER", "TEXT", "TEXT", "BLOB", "BLOB"))
@@ -87,6 +88,11 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
 
     /// <summary>The isolation levels at which a transaction doesn't see what others have committed since its first read.</summary>
     public IReadOnlyList<IsolationLevel> SnapshotLevels { get; init; } = [];
+
+    /// <summary>
+    /// Gets whether a transaction can lock a row before it has a snapshot. If not, the statement that locks the row first creates the snapshot.
+    /// </summary>
+    public bool LocksRowsWithoutSnapshot { get; init; }
 
     /// <summary>Gets whether a commit can be appended to a command, and the driver detects that commit.</summary>
     public bool CommitsInCommand { get; init; }
