@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
@@ -30,6 +31,7 @@ internal sealed class ContextState
     private TrackingHistory? _history;
     private Unsaved? _unsaved;
     private bool _isSaved;
+    private bool _hasUnobservedCommands;
 
     private ContextState(DbContext context)
     {
@@ -69,8 +71,6 @@ internal sealed class ContextState
     /// <summary>Whether the latest command is a LINQ query that contains raw SQL.</summary>
     public bool HasRawSql { get; set; }
 
-    /// <summary>Whether the context tracks how its entities were loaded. That is expensive, and only the reload of a guard needs it.</summary>
-    public bool KeepsHistory => _options is not null && (_options.GuardUsage?.IsPossible ?? true);
 
     public TrackingHistory History
     {
@@ -81,6 +81,10 @@ internal sealed class ContextState
             return _history;
         }
     }
+
+    // Tracking how entities were loaded is expensive, and only the reload of a guard needs it. An assembly that uses a guard can be loaded at any time,
+    // but a history that has missed a query would treat its results as attached entities.
+    private bool KeepsHistory => _options is { GuardUsage: null or { IsPossible: true } } && !_hasUnobservedCommands;
 
     public static ContextState GetOrCreate(DbContext context) => States.GetOrAdd(context, static context => new ContextState(context));
 
@@ -103,6 +107,15 @@ internal sealed class ContextState
         IdleLimit = _options?.IdleLimit,
         RemoveAtEnd = Outer is { } outer ? outer.RemoveAtEnd : null,
     };
+
+    /// <summary>Adds a command to the entity history, which starts with the first command because entities can be loaded before any guard runs.</summary>
+    public void AddToHistory(Guid command, CommandSource source, string sql, bool ignoresFilters)
+    {
+        if (KeepsHistory)
+            History.OnCommand(command, source, sql, ignoresFilters);
+        else
+            _hasUnobservedCommands = true;
+    }
 
     /// <summary>Call this after the results of a command have been read. The context might already be disposed.</summary>
     public void OnResultsRead(Guid command) => _history?.OnResultsRead(command);
@@ -193,6 +206,7 @@ internal sealed class ContextState
         _ = _unsaved?.DeferredLeases.ReleaseAsync();
         _outer = null;
         _unsaved = null;
+        _hasUnobservedCommands = false;
         lock (_users)
             _users.Clear();
         Fence?.Reset();

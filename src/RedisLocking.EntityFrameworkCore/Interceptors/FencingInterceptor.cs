@@ -49,9 +49,8 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         if (steps.HasFlag(FenceSteps.CheckWrite))
             watch!.Writes.BeforeCommand(source, result.CommandText);
 
-        // The history starts with the first command, because entities can be loaded before any guard runs.
-        if (state.KeepsHistory && source is not (CommandSource.Migrations or CommandSource.Scaffolding))
-            state.History.OnCommand(eventData.CommandId, source, result.CommandText, ignoresFilters);
+        if (source is not (CommandSource.Migrations or CommandSource.Scaffolding))
+            state.AddToHistory(eventData.CommandId, source, result.CommandText, ignoresFilters);
         return result;
     }
 
