@@ -50,8 +50,28 @@ internal sealed record Purchase(ReadStyle Read, WriteStyle Write)
 
     public bool UsesUnfencedReader => Read >= ReadStyle.UnfencedType;
 
-    /// <summary>Whether its transaction has a snapshot from before the lock. That is the only generated case outside of the guarantee.</summary>
-    public bool HasOldSnapshot(Provider provider) => BeginsBeforeLock && ReadsBeforeLock && provider switch
+    /// <summary>
+    /// Determines whether the transaction is READ COMMITTED or begins after the lock is acquired. All generated purchases meet the other conditions of the
+    /// guarantee.
+    /// </summary>
+    public bool IsWithinGuarantee(Provider provider) => !BeginsBeforeLock || IsReadCommitted(provider);
+
+    /// <summary>Determines whether the transaction creates a snapshot with a read before the lock.</summary>
+    public bool HasOldSnapshot(Provider provider) => BeginsBeforeLock && ReadsBeforeLock && UsesSnapshots(provider);
+
+    /// <summary>Determines whether the transaction's snapshot can miss a commit of the previous holder, which warning 122 reports.</summary>
+    public bool MayMissCommit(Provider provider) => HasOldSnapshot(provider) || (provider == Provider.PostgreSql && !IsWithinGuarantee(provider));
+
+    private bool IsReadCommitted(Provider provider) => provider switch
+    {
+        Provider.PostgreSql => Isolation is IsolationLevel.ReadCommitted or IsolationLevel.Unspecified,
+        Provider.Sqlite => false,
+
+        // MySqlConnector ignores the isolation level of a scope.
+        _ => Transaction == TransactionStyle.Context && Isolation == IsolationLevel.ReadCommitted,
+    };
+
+    private bool UsesSnapshots(Provider provider) => provider switch
     {
         Provider.PostgreSql => Isolation is IsolationLevel.RepeatableRead or IsolationLevel.Serializable,
         Provider.Sqlite => false,

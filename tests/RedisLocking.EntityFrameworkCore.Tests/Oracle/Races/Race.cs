@@ -23,7 +23,11 @@ internal sealed record Race(Purchase First, Purchase Second, bool LeaseExpires, 
         return new Race(first, second, LeaseExpires: dice.Next(3) > 0, recordsOnAcquire, Schedule: dice.Next()) { FenceRowExists = dice.Next(2) == 0 };
     }
 
-    public bool IsWithinGuarantee(Provider provider) => !First.HasOldSnapshot(provider) && !Second.HasOldSnapshot(provider);
+    public bool IsWithinGuarantee(Provider provider) => First.IsWithinGuarantee(provider) && Second.IsWithinGuarantee(provider);
+
+    public bool HasOldSnapshot(Provider provider) => First.HasOldSnapshot(provider) || Second.HasOldSnapshot(provider);
+
+    public bool MayMissCommit(Provider provider) => First.MayMissCommit(provider) || Second.MayMissCommit(provider);
 
     private static Purchase GeneratePurchase(Provider provider, PCG dice)
     {

@@ -10,7 +10,8 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Races;
 /// <list type="number">
 /// <item>Within the guarantee, the stock decreases by exactly the number of successful requests, and no warning is logged.</item>
 /// <item>Within the guarantee, a request fails only if its lease has expired, or if it would have waited for the other request.</item>
-/// <item>Outside of the guarantee, warning 122 is logged. An update is lost only after a commit that can't update the fence row.</item>
+/// <item>A transaction from before the lock that hasn't read before the lock follows the same rules, but can log warning 122 on PostgreSQL.</item>
+/// <item>With a snapshot from before the lock, an update is lost only with warning 122, and only after a commit that can't update the fence row.</item>
 /// </list>
 /// </summary>
 internal sealed class RaceRunner : IAsyncDisposable
@@ -20,7 +21,7 @@ internal sealed class RaceRunner : IAsyncDisposable
     // Clocks that start at the same time share their tokens, so no other test may start at these times. The later clock gives the newer tokens.
     private readonly TestLocks _olderLocks = new(new ManualTime(new DateTimeOffset(2035, 1, 1, 0, 0, 0, TimeSpan.Zero)));
     private readonly TestLocks _newerLocks = new(new ManualTime(new DateTimeOffset(2036, 1, 1, 0, 0, 0, TimeSpan.Zero)));
-    private readonly Dictionary<(TestLocks, bool RecordsOnAcquire), RaceServer> _servers = [];
+    private readonly Dictionary<(TestLocks, bool RecordsOnAcquire, bool MayWarn), RaceServer> _servers = [];
     private readonly TestDatabase _database;
     private readonly ShopDb _observer;
 
@@ -50,8 +51,9 @@ internal sealed class RaceRunner : IAsyncDisposable
     /// <summary>Returns a description of the first rule that the race violates, or null.</summary>
     public async Task<string?> CheckAsync(Race race)
     {
-        if (race.IsWithinGuarantee(_database.Provider))
-            return await CheckWithinGuaranteeAsync(race);
+        WithinGuarantee += race.IsWithinGuarantee(_database.Provider) ? 1 : 0;
+        if (!race.HasOldSnapshot(_database.Provider))
+            return await CheckNoUpdateIsLostAsync(race);
 
         // A process logs each warning only once.
         await using var older = new RaceServer(_olderLocks, _database, race.RecordsOnAcquire);
@@ -88,9 +90,8 @@ internal sealed class RaceRunner : IAsyncDisposable
         return first.Transaction == TransactionStyle.Scope || isSerializableOnPostgreSql || recordsOutsideOfSnapshot;
     }
 
-    private async Task<string?> CheckWithinGuaranteeAsync(Race race)
+    private async Task<string?> CheckNoUpdateIsLostAsync(Race race)
     {
-        WithinGuarantee++;
         RaceServer[] servers = [GetServer(_olderLocks, race), GetServer(_newerLocks, race)];
         var loggedBefore = Array.ConvertAll(servers, server => server.Warnings.Count);
         var result = await RunAsync(race, servers[0], servers[1]);
@@ -106,14 +107,18 @@ internal sealed class RaceRunner : IAsyncDisposable
             return $"A request has failed without a reason. {result}";
 
         // Warning 115 only explains a database error.
-        var warnings = servers.SelectMany((server, index) => server.Warnings.Skip(loggedBefore[index]))
-            .Where(id => id != StatementFailed || databaseErrors.Length == 0).ToList();
+        var warnings = servers.SelectMany((server, index) => server.Warnings.Skip(loggedBefore[index])).ToList();
+        if (databaseErrors.Length > 0)
+            warnings.RemoveAll(id => id == StatementFailed);
+        if (race.MayMissCommit(_database.Provider))
+            warnings.RemoveAll(id => id == SnapshotBeforeLock);
         return warnings.Count == 0 ? null : $"It logs the warnings {string.Join(", ", warnings)}. {result}";
     }
 
     private RaceServer GetServer(TestLocks locks, Race race)
     {
-        var key = (locks, race.RecordsOnAcquire);
+        // A process logs each warning only once, so an expected warning would hide a later unexpected one.
+        var key = (locks, race.RecordsOnAcquire, MayWarn: race.MayMissCommit(_database.Provider));
         if (!_servers.TryGetValue(key, out var server))
             _servers[key] = server = new RaceServer(locks, _database, race.RecordsOnAcquire);
         return server;

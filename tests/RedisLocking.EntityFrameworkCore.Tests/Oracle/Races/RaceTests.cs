@@ -1,6 +1,7 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Races;
 
-/// <summary>Checks the guarantee of <c>AddFence</c> with generated races. Set <c>ORACLE_RACES</c> and <c>ORACLE_SEED</c> for a longer run.</summary>
+/// <summary>Checks the guarantee of <c>AddFence</c> with generated races.</summary>
+/// <remarks>Set <c>ORACLE_RACES</c> and <c>ORACLE_SEED</c> for a longer run. <c>ORACLE_WITHIN_GUARANTEE=1</c> skips the seeds of all other races.</remarks>
 public abstract class RaceTests(Databases databases, Provider provider)
 {
     private const int DefaultRaces = 150;
@@ -13,10 +14,10 @@ public abstract class RaceTests(Databases databases, Provider provider)
         var maxFindings = OracleTests.ReadSetting("ORACLE_FINDINGS", 3);
         await using var runner = await RaceRunner.StartAsync(databases, provider);
         List<string> findings = [];
-        foreach (var seed in Enumerable.Range(OracleTests.ReadSetting("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < maxFindings))
+        foreach (var (seed, race) in GenerateRaces().Take(count).TakeWhile(_ => findings.Count < maxFindings))
         {
-            var race = Race.Generate(provider, seed);
-            if (await runner.CheckAsync(race) is { } violation)
+            var violation = await runner.CheckAsync(race);
+            if (violation is not null)
                 findings.Add($"ORACLE_SEED={seed} ORACLE_RACES=1. {violation}\n{race.First}\n{race.Second}\nRecordsOnAcquire: {race.RecordsOnAcquire}\n");
         }
 
@@ -26,8 +27,19 @@ public abstract class RaceTests(Databases databases, Provider provider)
         Assert.True(findings.Count == 0, string.Join('\n', findings));
 
         // These minimums ensure that the rules don't pass vacuously.
-        runner.WithinGuarantee.ShouldBeGreaterThanOrEqualTo(count / 2);
+        runner.WithinGuarantee.ShouldBeGreaterThanOrEqualTo(count / 3);
         runner.RejectedHolders.ShouldBeGreaterThanOrEqualTo(count / 30);
+    }
+
+    private IEnumerable<(int Seed, Race Race)> GenerateRaces()
+    {
+        var isLimitedToGuarantee = OracleTests.ReadSetting("ORACLE_WITHIN_GUARANTEE", 0) == 1;
+        for (var seed = OracleTests.ReadSetting("ORACLE_SEED", 0); ; seed++)
+        {
+            var race = Race.Generate(provider, seed);
+            if (!isLimitedToGuarantee || race.IsWithinGuarantee(provider))
+                yield return (seed, race);
+        }
     }
 }
 
