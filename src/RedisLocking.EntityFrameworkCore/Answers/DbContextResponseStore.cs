@@ -20,13 +20,23 @@ internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scop
     private IAnswerStore? ProviderStore => field ??= ProviderServices.FindStore(services);
 
     public async ValueTask<AnswerRecord> BeginAsync(
-        LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default) =>
-        await FindInProviderStoreAsync(name, cancellationToken).ConfigureAwait(false)
-        ?? await ExecuteAsync(name, store => store.BeginAsync(name, token, request, keepFor, cancellationToken), cancellationToken).ConfigureAwait(false);
+        LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
+    {
+        var completed = await FindInProviderStoreAsync(name, cancellationToken).ConfigureAwait(false);
+        if (completed is not null)
+            return completed;
 
-    public async ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default) =>
-        await FindInProviderStoreAsync(name, cancellationToken).ConfigureAwait(false)
-        ?? await ExecuteAsync(name, store => store.FindAsync(name, cancellationToken), cancellationToken).ConfigureAwait(false);
+        return await ExecuteAsync(name, store => store.BeginAsync(name, token, request, keepFor, cancellationToken), cancellationToken).ConfigureAwait(false);
+    }
+
+    public async ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
+    {
+        var completed = await FindInProviderStoreAsync(name, cancellationToken).ConfigureAwait(false);
+        if (completed is not null)
+            return completed;
+
+        return await ExecuteAsync(name, store => store.FindAsync(name, cancellationToken), cancellationToken).ConfigureAwait(false);
+    }
 
     public ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
     {
@@ -34,8 +44,14 @@ internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scop
         return ExecuteAsync(answer.Name, store => store.KeepAsync(answer, cancellationToken), cancellationToken);
     }
 
-    private async ValueTask<AnswerRecord?> FindInProviderStoreAsync(LockName name, CancellationToken cancellationToken) =>
-        ProviderStore is { } store && await store.FindAsync(name, cancellationToken).ConfigureAwait(false) is { Answer: not null } completed ? completed : null;
+    private async ValueTask<AnswerRecord?> FindInProviderStoreAsync(LockName name, CancellationToken cancellationToken)
+    {
+        if (ProviderStore is not { } store)
+            return null;
+
+        var record = await store.FindAsync(name, cancellationToken).ConfigureAwait(false);
+        return record is { Answer: not null } ? record : null;
+    }
 
     private async ValueTask<T> ExecuteAsync<T>(LockName name, Func<IAnswerStore, ValueTask<T>> operation, CancellationToken cancellationToken)
     {
@@ -46,12 +62,11 @@ internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scop
         var scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            var context = FencingRegistration<TContext>.ContextIn(scope.ServiceProvider);
-            if (!LockingTables.AreInModel(context) && scope.ServiceProvider.GetRequiredService<FencingRegistration<TContext>>().IsOff(scope.ServiceProvider)
-                && ProviderStore is { } testStore)
-            {
+            var context = FencingRegistration<TContext>.ResolveContext(scope.ServiceProvider);
+            var registration = scope.ServiceProvider.GetRequiredService<FencingRegistration<TContext>>();
+            var isTestWithoutTables = !LockingTables.AreInModel(context) && registration.IsDisabledInTest(scope.ServiceProvider);
+            if (isTestWithoutTables && ProviderStore is { } testStore)
                 return await operation(testStore).ConfigureAwait(false);
-            }
 
             var tables = LockingTables.Get(context);
             await OpenAsync(context, name, cancellationToken).ConfigureAwait(false);
@@ -71,7 +86,8 @@ internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scop
         {
             try
             {
-                ContextState.GetOrCreate(context).Fence?.Opens.IsExpected = true; // The response store doesn't record a fencing token.
+                // Don't treat this as an open by the application, which would record a fencing token.
+                ContextState.GetOrCreate(context).Fence?.OpenTracker.ExpectsOpenByEF = true;
                 await context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (Exception failure) when (Outages.Find(failure) is { } outage)

@@ -19,7 +19,8 @@ internal static class PendingResponseRecord
     public static async Task WriteAsync(TransactionWatch watch, AnswerToKeep response, CancellationToken cancellationToken)
     {
         const string Write = $"UPDATE {{table}} SET answer = @answer WHERE {MatchesRequest};\nSELECT token FROM {{table}} WHERE name = @name";
-        var token = (long?)(await SendAsync(watch, Write, response, cancellationToken).ConfigureAwait(false))?[0];
+        var row = await SendAsync(watch, Write, response, cancellationToken).ConfigureAwait(false);
+        var token = (long?)row?[0];
         if (token > response.Token.Value)
         {
             throw new LockLostException(
@@ -42,9 +43,8 @@ internal static class PendingResponseRecord
     private static Task<object[]?> SendAsync(TransactionWatch watch, string statements, AnswerToKeep response, CancellationToken cancellationToken)
     {
         var table = watch.Tables.Responses;
-        var session = new SqlSession(watch.Connection, watch.Local);
-        session.CommandTimeout = watch.Context.Database.GetCommandTimeout();
-        SqlValue[] values = [new("@name", table.Key(response.Name)), new("@token", response.Token.Value), new("@answer", response.Answer.ToArray())];
+        var session = new SqlSession(watch.Connection, watch.Local) { CommandTimeout = watch.Context.Database.GetCommandTimeout() };
+        SqlValue[] values = [new("@name", table.GetKey(response.Name)), new("@token", response.Token.Value), new("@answer", response.Answer.ToArray())];
         return table.UseAsync(session, () => session.FindAsync(table.Fill(statements), values, cancellationToken), cancellationToken);
     }
 }

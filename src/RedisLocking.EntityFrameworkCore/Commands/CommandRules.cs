@@ -3,6 +3,10 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 namespace RedisLocking.EntityFrameworkCore.Commands;
 
 /// <summary>Determines which fence applies to a command, and which steps that fence performs before the command. All methods are pure functions.</summary>
+/// <remarks>
+/// There are two fences. A <em>guard</em> is the check of <c>[Fenced]</c> and <c>GuardAsync</c> at the start of a transaction. The <em>automatic fence</em>
+/// of <c>GuardOwnTransactions</c> applies to all other commands under a lock.
+/// </remarks>
 internal static class CommandRules
 {
     /// <summary>
@@ -18,57 +22,77 @@ internal static class CommandRules
             | When(needsAutomaticFence, GetWarningSteps(command) | GetTokenSteps(command));
     }
 
-    // FromSql is treated as a write, because its SQL can be UPDATE … RETURNING.
     private static FenceSteps GetGuardSteps(CommandFacts command)
     {
+        // FromSql is treated as a write, because its SQL can be UPDATE … RETURNING.
         var isQuery = command.Source is CommandSource.LinqQuery or CommandSource.ValueGenerator;
-        return When(command.IsGuarded, FenceSteps.CheckGuard) | command switch
+        var steps = command switch
         {
             { IsOutsideFencedTransaction: true } when !isQuery => FenceSteps.RejectOutsideFencedTransaction,
-            { IsGuarded: true } => When(!isQuery || command.HasRawSql, FenceSteps.CheckWrite),
-            _ => When(command is { IsOutsideFencedTransaction: true, HasRawSql: true }, FenceSteps.WarnOfSqlOutsideFencedTransaction),
+            { IsGuarded: true } when !isQuery || command.HasRawSql => FenceSteps.CheckWrite,
+            { IsGuarded: false, IsOutsideFencedTransaction: true, HasRawSql: true } => FenceSteps.WarnOfSqlOutsideFencedTransaction,
+            _ => FenceSteps.None,
         };
+        return steps | When(command.IsGuarded, FenceSteps.CheckGuard);
     }
 
     private static FenceSteps GetWarningSteps(CommandFacts command)
     {
         if (!command.HasLocks)
         {
+            // A lease without an exclusive lock is a read lock or a semaphore permit.
             return When(command.HasLease && command.Effect.Writes(), FenceSteps.WarnOfManyHolders)
                 | When(command is { HasLease: true, Effect: SqlEffect.Read or SqlEffect.RawQuery }, FenceSteps.TrackRead);
         }
 
-        var isUnguarded = command is { Effect: >= SqlEffect.First } or { Effect: SqlEffect.Standalone, Transaction: TransactionKind.None };
+        var isUnguarded = command is { Effect: SqlEffect.First or SqlEffect.Unguardable }
+            or { Effect: SqlEffect.Standalone, Transaction: TransactionKind.None };
         return When(isUnguarded, FenceSteps.WarnOfUnguardedSql)
             | When(command.Source is CommandSource.SaveChanges, FenceSteps.WarnOfOldEntities)
             | When(command.Effect is SqlEffect.Write or SqlEffect.RawWrite, FenceSteps.TrackWrite);
     }
 
-    private static FenceSteps GetTokenSteps(CommandFacts command) => command switch
+    private static FenceSteps GetTokenSteps(CommandFacts command)
     {
-        { HasLocks: true, Transaction: TransactionKind.None } => GetAutocommitSteps(command),
-        { Transaction: not TransactionKind.None } when command.HasLocks || command.TransactionHasLocks => GetTransactionSteps(command),
-        _ => FenceSteps.None,
-    };
+        if (command.Transaction is TransactionKind.None)
+            return When(command.HasLocks, GetAutocommitSteps(command));
+
+        return When(command.HasLocks || command.TransactionHasLocks, FenceSteps.Depend | GetTransactionSteps(command));
+    }
 
     private static FenceSteps GetAutocommitSteps(CommandFacts command) => command.Effect switch
     {
         SqlEffect.Maintenance or SqlEffect.PartialRollback => FenceSteps.None,
-        >= SqlEffect.Standalone => FenceSteps.RecheckToken,
-        SqlEffect.Read => command.HasOtherWriter ? FenceSteps.LeaveToWriter : FenceSteps.RecordToken,
-        _ => FenceSteps.RecordToken | FenceSteps.BeginTransaction
+
+        // These commands can't be wrapped in a transaction, so the tokens can only be checked beforehand.
+        SqlEffect.Standalone or SqlEffect.First or SqlEffect.Unguardable => FenceSteps.RecheckToken,
+        SqlEffect.Read when command.HasOtherWriter => FenceSteps.LeaveToWriter,
+        SqlEffect.Read => FenceSteps.RecordToken,
+
+        // The command might write, so it gets a transaction in which the tokens are checked.
+        _ => FenceSteps.RecordToken
+            | FenceSteps.BeginTransaction
             | When(command.Source is not (CommandSource.LinqQuery or CommandSource.FromSqlQuery), FenceSteps.LimitIdleTime)
             | When(command.Effect is not SqlEffect.Write, FenceSteps.WatchForCommit),
     };
 
-    private static FenceSteps GetTransactionSteps(CommandFacts command) => FenceSteps.Depend | command switch
+    private static FenceSteps GetTransactionSteps(CommandFacts command) => command switch
     {
+        // No statement may precede this command. The tokens are checked before the commit.
         { Effect: SqlEffect.First, Transaction: TransactionKind.OfContext } => FenceSteps.None,
-        { Effect: SqlEffect.PartialRollback } =>
-            FenceSteps.ForgetHeld | When(command.Transaction is not TransactionKind.OfContext, FenceSteps.WarnOfUnguardedSql),
-        { Effect: SqlEffect.Read } => command.Transaction is TransactionKind.OfScope ? FenceSteps.LockRow : FenceSteps.RecordToken,
+        { Effect: SqlEffect.PartialRollback, Transaction: TransactionKind.OfContext } => FenceSteps.ForgetHeld,
+        { Effect: SqlEffect.PartialRollback } => FenceSteps.ForgetHeld | FenceSteps.WarnOfUnguardedSql,
+
+        // Other code can write in a TransactionScope without EF Core, so even a read locks the rows.
+        { Effect: SqlEffect.Read, Transaction: TransactionKind.OfScope } => FenceSteps.LockRow,
+        { Effect: SqlEffect.Read } => FenceSteps.RecordToken,
+
+        // EF Core sends the commit of this write, so the tokens are checked then.
         { Effect: SqlEffect.Write, Transaction: TransactionKind.OfContext } => FenceSteps.Reopen | FenceSteps.RecordToken,
-        _ => FenceSteps.Reopen | FenceSteps.LockRow | When(command.Effect is SqlEffect.Unguardable, FenceSteps.ForgetHeld),
+
+        // Any other write might be committed without EF Core, so the tokens are checked now.
+        { Effect: SqlEffect.Unguardable } => FenceSteps.Reopen | FenceSteps.LockRow | FenceSteps.ForgetHeld,
+        _ => FenceSteps.Reopen | FenceSteps.LockRow,
     };
 
     private static FenceSteps When(bool applies, FenceSteps steps) => applies ? steps : FenceSteps.None;

@@ -8,13 +8,23 @@ internal enum FenceSteps
 
     /// <summary>Throws if the guarded transaction has failed or ended.</summary>
     CheckGuard = 1 << 0,
+
+    /// <summary>Throws, because a second context must not write outside of the transaction of a <c>[Fenced]</c> handler.</summary>
     RejectOutsideFencedTransaction = 1 << 1,
+
+    /// <summary>Reports a query with raw SQL outside of the transaction of a <c>[Fenced]</c> handler, because that SQL might write.</summary>
     WarnOfSqlOutsideFencedTransaction = 1 << 2,
 
     /// <summary>Checks that the guarded transaction still exists in the database, if the driver can't detect that it has completed.</summary>
     CheckWrite = 1 << 3,
+
+    /// <summary>Reports a write under a read lock or a semaphore permit, which can't be fenced.</summary>
     WarnOfManyHolders = 1 << 4,
+
+    /// <summary>Reports SQL whose writes can be committed separately from the check of the tokens.</summary>
     WarnOfUnguardedSql = 1 << 5,
+
+    /// <summary>Reports a save of an entity that was loaded before the lock.</summary>
     WarnOfOldEntities = 1 << 6,
 
     /// <summary>Leaves the recording of the tokens to another context's open transaction. No other holder can write before that transaction commits.</summary>

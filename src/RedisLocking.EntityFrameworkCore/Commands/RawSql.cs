@@ -15,13 +15,12 @@ internal static partial class RawSql
     {
         var statements = LiteralOrComment.Replace(sql, " ").Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         var effects = Array.ConvertAll(statements, statement => GetStatementEffect(statement, database));
-        var commits = effects.Contains(SqlEffect.Maintenance) || (effects.Contains(SqlEffect.Standalone) && database == SqlDatabase.MySql);
-        return effects.DefaultIfEmpty().Max() switch
-        {
-            _ when commits && effects.Contains(SqlEffect.RawWrite) => SqlEffect.Unguardable,
-            SqlEffect.First when Array.TrueForAll(effects, effect => effect is SqlEffect.First or SqlEffect.Setting) => SqlEffect.Setting,
-            var strongest => strongest,
-        };
+        var commitsImplicitly = effects.Contains(SqlEffect.Maintenance) || (effects.Contains(SqlEffect.Standalone) && database == SqlDatabase.MySql);
+        if (commitsImplicitly && effects.Contains(SqlEffect.RawWrite))
+            return SqlEffect.Unguardable;
+
+        var accessesNoRows = Array.TrueForAll(effects, effect => effect is SqlEffect.First or SqlEffect.Setting);
+        return accessesNoRows ? SqlEffect.Setting : effects.Max();
     }
 
     // Matches string literals, quoted identifiers, comments, and PostgreSQL's dollar-quoted bodies.
@@ -47,6 +46,7 @@ internal static partial class RawSql
         var words = FirstWords.Match(statement.ToUpperInvariant()).Groups;
         var isPostgreSql = database == SqlDatabase.PostgreSql;
         var isSqlServer = database == SqlDatabase.SqlServer;
+        var functionsCanWrite = isPostgreSql || database == SqlDatabase.MySql;
         return (words["first"].Value, words["second"].Value) switch
         {
             ("CREATE" or "ALTER" or "DROP", _) => SqlEffect.Standalone,
@@ -61,7 +61,7 @@ internal static partial class RawSql
                 SqlEffect.Maintenance,
             _ when WriteKeyword.IsMatch(statement) => SqlEffect.RawWrite,
             ("SET" or "RESET" or "SHOW" or "USE" or "LISTEN" or "UNLISTEN" or "SAVEPOINT" or "RELEASE", _) => SqlEffect.Setting,
-            ("SELECT" or "WITH" or "VALUES" or "EXPLAIN", _) => isPostgreSql || database == SqlDatabase.MySql ? SqlEffect.RawQuery : SqlEffect.Read,
+            ("SELECT" or "WITH" or "VALUES" or "EXPLAIN", _) => functionsCanWrite ? SqlEffect.RawQuery : SqlEffect.Read,
             _ => SqlEffect.RawWrite,
         };
     }

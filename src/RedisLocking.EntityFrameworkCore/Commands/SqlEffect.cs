@@ -11,6 +11,7 @@ internal enum SqlEffect
     /// <summary>The command rolls back to a savepoint, which releases the row locks that were acquired after it.</summary>
     PartialRollback,
 
+    /// <summary>The command only reads.</summary>
     Read,
 
     /// <summary>EF Core generated the command, so it only writes.</summary>
@@ -35,8 +36,9 @@ internal enum SqlEffect
     Unguardable,
 }
 
-internal static class SqlEffects
+/// <summary>Provides extension methods for <see cref="SqlEffect"/>.</summary>
+internal static class SqlEffectExtensions
 {
-    /// <summary>Whether the command is meant to change rows.</summary>
+    /// <summary>Determines whether the command is meant to change rows.</summary>
     public static bool Writes(this SqlEffect effect) => effect is SqlEffect.Write or SqlEffect.RawWrite or >= SqlEffect.Standalone;
 }

@@ -51,10 +51,10 @@ public sealed class DbContextFencingOptions
     /// </summary>
     public bool RemoveOldRows { get; set; }
 
-    /// <summary>Whether the options come from <c>AddFence</c>, which also adds the tables to the model.</summary>
+    /// <summary>Gets whether the options come from <c>AddFence</c>, which also adds the tables to the model.</summary>
     internal bool IsRecommended { get; init; }
 
-    /// <summary>Determines whether the application might guard a transaction. Null if its setup already implies that.</summary>
+    /// <summary>Gets or sets the detector of <c>[Fenced]</c> and <c>GuardAsync</c>, or null if the setup already implies that they are used.</summary>
     internal GuardUsage? GuardUsage { get; set; }
 
     internal IReadOnlyCollection<Type> SuppressedContexts { get; private set; } = [];
@@ -75,12 +75,19 @@ public sealed class DbContextFencingOptions
         if (option is not null)
             return option == Timeout.InfiniteTimeSpan ? null : option;
 
+        if (lease.Ttl is not { } ttl)
+            return LeaseOptions.DefaultTtl;
+
         // A limit below one second would terminate the transactions of a process that is merely busy.
-        return lease.Ttl is { } ttl ? TimeSpan.FromTicks(Math.Clamp(ttl.Ticks, TimeSpan.TicksPerSecond, LeaseOptions.MaxTtl.Ticks)) : LeaseOptions.DefaultTtl;
+        return TimeSpan.FromTicks(Math.Clamp(ttl.Ticks, TimeSpan.TicksPerSecond, LeaseOptions.MaxTtl.Ticks));
     }
 
-    internal static TimeSpan? ValidateIdleLimit(TimeSpan? limit, [CallerArgumentExpression(nameof(limit))] string? name = null) =>
-        limit is null || limit == Timeout.InfiniteTimeSpan || (limit >= LeaseOptions.MinTtl && limit <= LeaseOptions.MaxTtl)
-            ? limit
-            : throw new ArgumentOutOfRangeException(name, limit, "The idle limit must be 100 ms to 24 h, or Timeout.InfiniteTimeSpan for no limit.");
+    internal static TimeSpan? ValidateIdleLimit(TimeSpan? limit, [CallerArgumentExpression(nameof(limit))] string? name = null)
+    {
+        var isFinite = limit is not null && limit != Timeout.InfiniteTimeSpan;
+        if (isFinite && (limit < LeaseOptions.MinTtl || limit > LeaseOptions.MaxTtl))
+            throw new ArgumentOutOfRangeException(name, limit, "The idle limit must be 100 ms to 24 h, or Timeout.InfiniteTimeSpan for no limit.");
+
+        return limit;
+    }
 }

@@ -14,15 +14,20 @@ internal sealed class GuardUsage
 
     private volatile bool _isPossible;
 
-    /// <summary>Covers the assemblies that are loaded now or later.</summary>
+    /// <summary>Gets the instance that inspects every assembly of the process, including those that are loaded later.</summary>
     public static GuardUsage InProcess => Shared.Value;
 
+    /// <summary>Gets whether any inspected assembly might use <c>[Fenced]</c> or <c>GuardAsync</c>.</summary>
     public bool IsPossible => _isPossible;
 
     public void Inspect(Assembly assembly)
     {
+        if (_isPossible || assembly.IsDynamic)
+            return;
+
         var library = typeof(GuardUsage).Assembly.GetName().Name;
-        if (_isPossible || assembly.IsDynamic || !Array.Exists(assembly.GetReferencedAssemblies(), reference => reference.Name == library))
+        var referencesLibrary = Array.Exists(assembly.GetReferencedAssemblies(), reference => reference.Name == library);
+        if (!referencesLibrary)
             return;
 
         // Without metadata, assume that the assembly uses them.

@@ -25,12 +25,12 @@ internal sealed class ContextState
     private readonly bool _hasManager;
 
     // Requests are registered when they use the context. Resolving the context from the container instead could create it before its tenant is selected.
-    private readonly HashSet<RunningRequest> _users = [];
+    private readonly HashSet<RunningRequest> _requests = [];
     private OuterTransaction? _outer;
     private TransactionWatch? _watch;
     private TrackingHistory? _history;
-    private Unsaved? _unsaved;
-    private bool _isSaved;
+    private PendingSave? _pendingSave;
+    private bool _wasSavedWhileLent;
     private bool _hasUnobservedCommands;
 
     private ContextState(DbContext context)
@@ -52,7 +52,17 @@ internal sealed class ContextState
     public ContextFence? Fence { get; }
 
     /// <summary>Gets the fence of <c>[Fenced]</c> and <c>GuardAsync</c>, or null outside of a guarded transaction.</summary>
-    public TransactionWatch? Watch => _watch is { } watch && !watch.EndIfOver() ? watch : null;
+    public TransactionWatch? Watch
+    {
+        get
+        {
+            if (_watch is not { } watch)
+                return null;
+
+            var hasEnded = watch.EndIfOver();
+            return hasEnded ? null : watch;
+        }
+    }
 
     /// <summary>Gets the current database transaction, or null if there is none or the context doesn't have <c>UseFencing</c>.</summary>
     public OuterTransaction? Outer => _hasManager && _connection.CurrentTransaction is { } current ? Wrap(current) : null;
@@ -65,13 +75,14 @@ internal sealed class ContextState
     /// </summary>
     public OuterTransaction? Latest => _outer;
 
-    /// <inheritdoc cref="OuterTransaction.IsHandedOut"/>
-    public bool IsHandedOut => _outer is { IsHandedOut: true } && _outer.Inner == _connection.CurrentTransaction;
+    /// <inheritdoc cref="OuterTransaction.IsExposed"/>
+    public bool IsExposed => _outer is { IsExposed: true } && _outer.Inner == _connection.CurrentTransaction;
 
-    /// <summary>Whether the latest command is a LINQ query that contains raw SQL.</summary>
+    /// <summary>Gets or sets whether the latest command is a LINQ query that contains raw SQL.</summary>
     public bool HasRawSql { get; set; }
 
 
+    /// <summary>Gets the history of how the tracked entities were loaded. A pooled context gets a new one for each use.</summary>
     public TrackingHistory History
     {
         get
@@ -91,6 +102,7 @@ internal sealed class ContextState
     /// <summary>Returns the state if it exists. Unlike <see cref="GetOrCreate"/>, this doesn't cause a new context to initialize its services.</summary>
     public static ContextState? Find(DbContext? context) => context is not null && States.TryGetValue(context, out var state) ? state : null;
 
+    /// <summary>Returns the wrapper of a transaction. A new transaction releases the leases that were deferred to the previous one.</summary>
     public OuterTransaction Wrap(IDbContextTransaction transaction)
     {
         if (_outer?.Inner == transaction)
@@ -98,15 +110,23 @@ internal sealed class ContextState
 
         _ = _outer?.DeferredLeases.ReleaseAsync();
         Fence?.OnTransactionStarted();
-        return _outer = new OuterTransaction(transaction, _connection, this);
+        _outer = new OuterTransaction(transaction, _connection, this);
+        return _outer;
     }
 
     /// <summary>Returns the watch of the current transaction or <c>TransactionScope</c>, and starts one if there is none.</summary>
-    public TransactionWatch StartWatch() => _watch = Watch ?? new TransactionWatch(_connection, History)
+    public TransactionWatch StartWatch()
     {
-        IdleLimit = _options?.IdleLimit,
-        RemoveAtEnd = Outer is { } outer ? outer.RemoveAtEnd : null,
-    };
+        if (Watch is { } current)
+            return current;
+
+        _watch = new TransactionWatch(_connection, History)
+        {
+            IdleLimit = _options?.IdleLimit,
+            RemoveAtEnd = Outer is { } outer ? outer.RemoveAtEnd : null,
+        };
+        return _watch;
+    }
 
     /// <summary>Adds a command to the entity history, which starts with the first command because entities can be loaded before any guard runs.</summary>
     public void AddToHistory(Guid command, CommandSource source, string sql, bool ignoresFilters)
@@ -117,7 +137,7 @@ internal sealed class ContextState
             _hasUnobservedCommands = true;
     }
 
-    /// <summary>Call this after the results of a command have been read. The context might already be disposed.</summary>
+    /// <summary>Notifies the entity history that the results of a command have been read. The context might already be disposed.</summary>
     public void OnResultsRead(Guid command) => _history?.OnResultsRead(command);
 
     /// <summary>Registers the context with the locked requests of the current async flow. Each request calls back once when it completes.</summary>
@@ -126,18 +146,21 @@ internal sealed class ContextState
         if (!_hasManager || RunningRequest.Innermost is null)
             return;
 
-        lock (_users)
+        lock (_requests)
         {
-            foreach (var request in RunningRequest.InCurrentFlow().Where(request => request.Lease is not null && !_users.Contains(request)))
+            foreach (var request in RunningRequest.InCurrentFlow().Where(request => request.Lease is not null && !_requests.Contains(request)))
             {
-                _users.Add(request);
-                request.OnCompleting(() => OnRequestEnd(request));
+                _requests.Add(request);
+                request.OnCompleting(() => OnRequestCompleting(request));
             }
         }
 
         Fence?.DependOnCurrentLocks();
-        if (Fence is not null && _outer is { } transaction && transaction.Inner == _connection.CurrentTransaction)
-            (RunningRequest.Innermost?.Transactions as ScopeContexts)?.TrackTransaction(this, transaction);
+        if (Fence is null || _outer is not { } transaction || transaction.Inner != _connection.CurrentTransaction)
+            return;
+
+        if (RunningRequest.Innermost?.Transactions is ScopeContexts scope)
+            scope.TrackTransaction(this, transaction);
     }
 
     /// <summary>Records the tokens of the current locks before their handler runs.</summary>
@@ -146,6 +169,7 @@ internal sealed class ContextState
         var fence = Fence!;
         if (fence.NeedsWriteLock && ScopeContexts.FindOtherWriter(Context) is { } writer)
         {
+            // Recording the tokens here would wait for that context's transaction, so make its commit depend on the locks instead.
             writer.RegisterUse();
             return;
         }
@@ -153,7 +177,7 @@ internal sealed class ContextState
         if (_connection.CurrentTransaction is not null)
             RegisterUse();
 
-        fence.Opens.IsExpected = true;
+        fence.OpenTracker.ExpectsOpenByEF = true;
         await _connection.OpenAsync(cancellationToken).ConfigureAwait(false);
         try
         {
@@ -161,7 +185,7 @@ internal sealed class ContextState
         }
         finally
         {
-            fence.Opens.IsExpected = false;
+            fence.OpenTracker.ExpectsOpenByEF = false;
             await _connection.CloseAsync().ConfigureAwait(false);
         }
     }
@@ -175,65 +199,70 @@ internal sealed class ContextState
     public Task AfterSaveAsync()
     {
         Fence?.OnSaved();
-        _isSaved = _unsaved is { DeferredLeases.IsLent: true };
-        return _isSaved ? Task.CompletedTask : ReleaseSavedAsync();
+        _wasSavedWhileLent = _pendingSave is { DeferredLeases.IsLent: true };
+        return _wasSavedWhileLent ? Task.CompletedTask : ReleaseSavedAsync();
     }
 
-    /// <summary>Call this when a request starts inside the open transaction. Other requests can run in parallel if they don't use the connection.</summary>
+    /// <summary>Ties the locks of a request that starts inside the open transaction to that transaction.</summary>
+    /// <remarks>Other requests can run in parallel if they don't use the connection.</remarks>
     public void OnRequestStarted(RunningRequest request)
     {
-        if (_outer is not { } outer || FencedHandlers.Covers(Context))
+        if (_outer is not { } outer || FencedHandlers.IsRunningInDatabaseOf(Context))
             return;
 
         Fence?.OnRequestStarted(request);
         if (outer.Owner is { } owner)
             request.DeferReleaseTo(owner.DeferredLeases);
-        if (outer.IsHandedOut)
-            BeforeHandOutAsync().GetAwaiter().GetResult();
+        if (outer.IsExposed)
+            BeforeExposingTransactionAsync().GetAwaiter().GetResult();
     }
 
-    /// <inheritdoc cref="ContextFence.BeforeHandOutAsync"/>
-    public Task BeforeHandOutAsync()
+    /// <inheritdoc cref="ContextFence.BeforeExposingTransactionAsync"/>
+    public Task BeforeExposingTransactionAsync()
     {
         RegisterUse();
-        return Fence?.BeforeHandOutAsync() ?? Task.CompletedTask;
+        return Fence?.BeforeExposingTransactionAsync() ?? Task.CompletedTask;
     }
 
-    /// <summary>Call this when the context is disposed or returned to its pool. The connection then rolls back any transaction that is still open.</summary>
+    /// <summary>Releases the deferred leases and clears the state when the context is disposed or returned to its pool.</summary>
+    /// <remarks>The connection then rolls back any transaction that is still open.</remarks>
     public void Reset()
     {
         _ = _outer?.DeferredLeases.ReleaseAsync();
-        _ = _unsaved?.DeferredLeases.ReleaseAsync();
+        _ = _pendingSave?.DeferredLeases.ReleaseAsync();
         _outer = null;
-        _unsaved = null;
+        _pendingSave = null;
         _hasUnobservedCommands = false;
-        lock (_users)
-            _users.Clear();
+        lock (_requests)
+            _requests.Clear();
         Fence?.Reset();
     }
 
     private Task ReleaseSavedAsync()
     {
-        if (Interlocked.Exchange(ref _unsaved, null) is not var (kept, scope))
+        var unsaved = Interlocked.Exchange(ref _pendingSave, null);
+        if (unsaved is null)
             return Task.CompletedTask;
 
-        var transaction = _outer is { IsOpen: true } ? _outer.Owner?.DeferredLeases : ApplicationTransactions.DeferredByScope;
-        if (transaction is not null)
+        var (saveLeases, scope) = unsaved;
+        var transactionLeases = _outer is { IsOpen: true } ? _outer.Owner?.DeferredLeases : ApplicationTransactions.DeferredByScope;
+        if (transactionLeases is not null)
         {
-            transaction.Heir = kept.Heir ?? transaction.Heir;
-            kept.Heir = transaction;
-            scope.Track(transaction);
+            // The save isn't committed yet, so its leases pass to the transaction instead of being released.
+            transactionLeases.Heir = saveLeases.Heir ?? transactionLeases.Heir;
+            saveLeases.Heir = transactionLeases;
+            scope.Track(transactionLeases);
         }
 
-        return kept.ReleaseAsync();
+        return saveLeases.ReleaseAsync();
     }
 
     // This method runs on the request's thread, while a task that outlives the request might still be using the context.
-    private void OnRequestEnd(RunningRequest request)
+    private void OnRequestCompleting(RunningRequest request)
     {
-        lock (_users)
+        lock (_requests)
         {
-            if (!_users.Remove(request))
+            if (!_requests.Remove(request))
                 return;
 
             var open = _outer is { IsOpen: true } outer ? outer : null;
@@ -241,7 +270,7 @@ internal sealed class ContextState
                 _ = _outer?.DeferredLeases.ReleaseAsync(); // The application may have committed through the driver.
             if (Fence is not null)
                 DeferReleaseIfNeeded(request, Fence, open);
-            else if (open is not null && _watch?.Passed.Includes(request.Lease!) != true)
+            else if (open is not null && _watch?.Leases.Includes(request.Lease!) is not true)
                 request.WarnOfOpenTransaction($"a transaction of {Context.GetType().Name}");
         }
     }
@@ -249,12 +278,13 @@ internal sealed class ContextState
     private void DeferReleaseIfNeeded(RunningRequest request, ContextFence fence, OuterTransaction? open)
     {
         var scope = request.Transactions as ScopeContexts;
-        var hasUnsaved = fence.OnRequestCompleted(request, belongsToScope: scope?.Owns(Context, request) is true, hasTransaction: open is not null);
+        var belongsToScope = scope is not null && scope.Owns(Context, request);
+        var hasUnsaved = fence.OnRequestCompleted(request, belongsToScope, hasTransaction: open is not null);
         scope?.OnRequestCompleted(request);
-        var transaction = open?.Owner?.DeferredLeases;
-        var wasSaved = Interlocked.Exchange(ref _isSaved, false);
-        if (transaction is not null)
-            request.DeferReleaseTo(transaction);
+        var transactionLeases = open?.Owner?.DeferredLeases;
+        var wasSaved = Interlocked.Exchange(ref _wasSavedWhileLent, false);
+        if (transactionLeases is not null)
+            request.DeferReleaseTo(transactionLeases);
 
         // Don't defer the release if the handler has thrown. Its changes are rarely saved, and the caller might retry in another scope.
         if (!hasUnsaved || request.Failure is not null)
@@ -264,17 +294,20 @@ internal sealed class ContextState
             return;
         }
 
-        if (_unsaved?.DeferredLeases is not { HasEnded: false } kept)
+        if (_pendingSave?.DeferredLeases is not { HasEnded: false } saveLeases)
         {
-            kept = scope!.DeferUntilSave(request.Lease!.Ttl ?? LeaseOptions.DefaultTtl);
-            _unsaved = new Unsaved(kept, scope);
+            saveLeases = scope!.DeferUntilSave(request.Lease!.Ttl ?? LeaseOptions.DefaultTtl);
+            _pendingSave = new PendingSave(saveLeases, scope);
         }
 
-        if ((transaction ?? scope!.DeferredLeases) is { } existing)
-            existing.Heir = kept;
+        // If a transaction is open, it gets the lease first, and passes it on when it ends.
+        transactionLeases ??= scope!.DeferredLeases;
+        if (transactionLeases is not null)
+            transactionLeases.Heir = saveLeases;
         else
-            request.DeferReleaseTo(kept);
+            request.DeferReleaseTo(saveLeases);
     }
 
-    private sealed record Unsaved(DeferredLeaseSet DeferredLeases, ScopeContexts Scope);
+    /// <summary>Represents the leases whose release is deferred until the context's next save, and the scope that tracks them.</summary>
+    private sealed record PendingSave(DeferredLeaseSet DeferredLeases, ScopeContexts Scope);
 }

@@ -26,8 +26,10 @@ public static class DbContextGuardExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(lease);
-        _ = LockingTables.Get(context);
-        if (ContextState.GetOrCreate(context).Watch is null && context.Database.CurrentTransaction is null && Transaction.Current is null)
+        _ = LockingTables.Get(context); // Throws if the model lacks the tables.
+        var state = ContextState.GetOrCreate(context);
+        var hasTransaction = state.Watch is not null || context.Database.CurrentTransaction is not null || Transaction.Current is not null;
+        if (!hasTransaction)
         {
             throw new InvalidOperationException(
                 $"{context.GetType().Name} has no transaction to guard with lock '{lease.Name}'. "
@@ -35,6 +37,7 @@ public static class DbContextGuardExtensions
                 + $"A TransactionScope needs {nameof(TransactionScopeAsyncFlowOption)}.{nameof(TransactionScopeAsyncFlowOption.Enabled)}.");
         }
 
-        return ContextGuard.RunAsync(ContextState.GetOrCreate(context).StartWatch(), lease, cancellationToken);
+        var watch = state.StartWatch();
+        return ContextGuard.RunAsync(watch, lease, cancellationToken);
     }
 }

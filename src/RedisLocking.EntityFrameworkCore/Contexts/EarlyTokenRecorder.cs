@@ -13,15 +13,16 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 internal sealed class EarlyTokenRecorder(IServiceProvider scope, IEnumerable<GuardedContextType> types)
 {
     // A scope can send multiple messages concurrently, but its contexts aren't thread-safe.
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _gate = new(1);
 
+    /// <summary>Records the tokens of the current locks through each context that has the option.</summary>
     /// <exception cref="LockLostException">A newer holder has already recorded its token, so the handler must not run.</exception>
     public async Task RecordAsync(CancellationToken cancellationToken)
     {
         if (HeldLock.FromCurrentFlow().Count == 0)
             return;
 
-        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             foreach (var type in types.Where(static type => type.RecordsTokenOnAcquire))
@@ -29,7 +30,7 @@ internal sealed class EarlyTokenRecorder(IServiceProvider scope, IEnumerable<Gua
         }
         finally
         {
-            _turn.Release();
+            _gate.Release();
         }
     }
 
@@ -39,6 +40,7 @@ internal sealed class EarlyTokenRecorder(IServiceProvider scope, IEnumerable<Gua
         if (context.GetService<IDbContextTransactionManager>() is not FencingTransactionManager)
             return Task.CompletedTask;
 
-        return context.Database.CreateExecutionStrategy().ExecuteAsync(ContextState.GetOrCreate(context).RecordTokensAsync, cancellationToken);
+        var strategy = context.Database.CreateExecutionStrategy();
+        return strategy.ExecuteAsync(ContextState.GetOrCreate(context).RecordTokensAsync, cancellationToken);
     }
 }

@@ -33,20 +33,28 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     public IDbContextTransaction BeginTransaction(IsolationLevel isolationLevel)
     {
-        if (CreateSavepointIfFenced(isolationLevel) is not { } nested)
-            return OnBegun(connection.BeginTransaction(isolationLevel));
+        var savepoint = CreateSavepointIfFenced(isolationLevel);
+        if (savepoint is not null)
+        {
+            savepoint.Begin();
+            return savepoint;
+        }
 
-        nested.Begin();
-        return nested;
+        var transaction = connection.BeginTransaction(isolationLevel);
+        return OnBegun(transaction);
     }
 
     public async Task<IDbContextTransaction> BeginTransactionAsync(IsolationLevel isolationLevel, CancellationToken cancellationToken = default)
     {
-        if (CreateSavepointIfFenced(isolationLevel) is not { } nested)
-            return OnBegun(await connection.BeginTransactionAsync(isolationLevel, cancellationToken).ConfigureAwait(false));
+        var savepoint = CreateSavepointIfFenced(isolationLevel);
+        if (savepoint is not null)
+        {
+            await savepoint.BeginAsync(cancellationToken).ConfigureAwait(false);
+            return savepoint;
+        }
 
-        await nested.BeginAsync(cancellationToken).ConfigureAwait(false);
-        return nested;
+        var transaction = await connection.BeginTransactionAsync(isolationLevel, cancellationToken).ConfigureAwait(false);
+        return OnBegun(transaction);
     }
 
     public void CommitTransaction() => GetRequiredTransaction().Commit();
@@ -57,11 +65,17 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     public Task RollbackTransactionAsync(CancellationToken cancellationToken = default) => GetRequiredTransaction().RollbackAsync(cancellationToken);
 
-    public IDbContextTransaction? UseTransaction(DbTransaction? transaction) =>
-        OnJoinedAsync(connection.UseTransaction(transaction), CancellationToken.None).GetAwaiter().GetResult();
+    public IDbContextTransaction? UseTransaction(DbTransaction? transaction)
+    {
+        var joined = connection.UseTransaction(transaction);
+        return OnJoinedAsync(joined, CancellationToken.None).GetAwaiter().GetResult();
+    }
 
-    public IDbContextTransaction? UseTransaction(DbTransaction? transaction, Guid transactionId) =>
-        OnJoinedAsync(connection.UseTransaction(transaction, transactionId), CancellationToken.None).GetAwaiter().GetResult();
+    public IDbContextTransaction? UseTransaction(DbTransaction? transaction, Guid transactionId)
+    {
+        var joined = connection.UseTransaction(transaction, transactionId);
+        return OnJoinedAsync(joined, CancellationToken.None).GetAwaiter().GetResult();
+    }
 
     public async Task<IDbContextTransaction?> UseTransactionAsync(DbTransaction? transaction, CancellationToken cancellationToken = default)
     {
@@ -111,8 +125,8 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
             return null;
 
         var outer = State.Wrap(transaction);
-        outer.IsHandedOut = true;
-        await State.BeforeHandOutAsync().ConfigureAwait(false);
+        outer.IsExposed = true;
+        await State.BeforeExposingTransactionAsync().ConfigureAwait(false);
         if (FencedHandlers.FindJoined(connection.Context, transaction.GetDbTransaction()) is { } fenced)
             await fenced.Joined.JoinAsync(State.History, cancellationToken).ConfigureAwait(false);
         return outer;
@@ -121,7 +135,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     private SavepointTransaction? CreateSavepointIfFenced(IsolationLevel level)
     {
         var watch = State.Watch;
-        State.Fence?.Opens.IsExpected = watch is null;
+        State.Fence?.OpenTracker.ExpectsOpenByEF = watch is null;
         watch?.ThrowIfFailed();
         if (watch is not { HasHandler: true, Local: { } local })
             return null;

@@ -25,26 +25,36 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     /// <summary>
     /// Gets or sets whether the application has the underlying <see cref="DbTransaction"/>, with which it can write and commit without EF Core.
     /// </summary>
-    public bool IsHandedOut { get; set; }
+    public bool IsExposed { get; set; }
 
+    /// <summary>Gets whether the transaction hasn't ended through EF Core or, as far as its driver knows, in any other way.</summary>
     public bool IsOpen => !DeferredLeases.HasEnded && LocalTransaction.Find(Inner.GetDbTransaction()) is not null;
 
     /// <summary>Gets the wrapper of the context that began the transaction, or null if the application began it directly on the connection.</summary>
-    public OuterTransaction? Owner =>
-        Owners.TryGetValue(Inner.GetDbTransaction(), out var begun) && begun.TryGetTarget(out var owner) && owner.IsOpen ? owner : null;
+    public OuterTransaction? Owner
+    {
+        get
+        {
+            if (!Owners.TryGetValue(Inner.GetDbTransaction(), out var reference))
+                return null;
 
+            return reference.TryGetTarget(out var owner) && owner.IsOpen ? owner : null;
+        }
+    }
+
+    /// <summary>Gets the underlying transaction for <c>GetDbTransaction()</c>. The tokens are checked first, because its commit bypasses EF Core.</summary>
     public override DbTransaction Instance
     {
         get
         {
-            IsHandedOut = true;
+            IsExposed = true;
             if (state.Fence is not null && IsOpen)
-                state.BeforeHandOutAsync().GetAwaiter().GetResult();
+                state.BeforeExposingTransactionAsync().GetAwaiter().GetResult();
             return base.Instance;
         }
     }
 
-    protected override TransactionWatch? Watch => state.Watch is { } watch && watch.IsOf(Inner) ? watch : null;
+    protected override TransactionWatch? Watch => state.Watch is { } watch && watch.IsWatching(Inner) ? watch : null;
 
     public void MarkAsOwner() => Owners.AddOrUpdate(Inner.GetDbTransaction(), new WeakReference<OuterTransaction>(this));
 
@@ -74,7 +84,8 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     public override void Rollback()
     {
         ThrowIfJoinedToHandler();
-        if (!EndWatch() && state.Fence is not { WasRejected: true })
+        var hasFailed = EndWatch();
+        if (!hasFailed && state.Fence is not { WasRejected: true })
             Inner.Rollback();
         Dispose();
     }
@@ -82,7 +93,8 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     public override async Task RollbackAsync(CancellationToken cancellationToken = default)
     {
         ThrowIfJoinedToHandler();
-        if (!EndWatch() && state.Fence is not { WasRejected: true })
+        var hasFailed = EndWatch();
+        if (!hasFailed && state.Fence is not { WasRejected: true })
             await Inner.RollbackAsync(cancellationToken).ConfigureAwait(false);
         await DisposeAsync().ConfigureAwait(false);
     }

@@ -17,17 +17,18 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     : ApplicationTransactions(time ?? TimeProvider.System)
 {
     private readonly ConcurrentQueue<Type> _created = [];
-    private readonly Dictionary<LockName, List<HeldLock>> _ended = [];
+    private readonly Dictionary<LockName, List<HeldLock>> _uncommittedLeases = [];
     private ImmutableList<(ContextState State, OuterTransaction Transaction)> _used = [];
     private EarlyTokenRecorder? _recorder;
 
     public override bool IsAnyOpen => GetExistingContexts().Any(state => state.Latest is { IsOpen: true });
 
-    /// <summary>Call this when the options of a context are built, which shows that the scope is creating that context.</summary>
+    /// <summary>Marks a context type as created, because a scope builds scoped options only when it creates that context.</summary>
     public static void OnOptionsBuilt(IServiceProvider services, Type context)
     {
-        if (services.GetServices<GuardedContextType>().Any(type => type.Type == context && type.HasScopedOptions))
-            (From(services) as ScopeContexts)?._created.Enqueue(context);
+        var hasScopedOptions = services.GetServices<GuardedContextType>().Any(type => type.Type == context && type.HasScopedOptions);
+        if (hasScopedOptions && From(services) is ScopeContexts contexts)
+            contexts._created.Enqueue(context);
     }
 
     /// <summary>Returns another context of the request or its scope that has an open transaction in the same database, or null.</summary>
@@ -45,12 +46,15 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
 
     /// <summary>Returns whether the context belongs to this scope. Call this when a request that has used the context completes.</summary>
     /// <remarks>After an endpoint, any scoped context can be resolved, because its tenant has been selected by then.</remarks>
-    public bool Owns(DbContext context, RunningRequest ended)
+    public bool Owns(DbContext context, RunningRequest completed)
     {
+        var isEndpoint = completed.MessageType is null;
         try
         {
-            return types.Any(type => (CanResolve(type) || (type.IsScoped && ended.MessageType is null))
-                && type.Type.IsInstanceOfType(context) && ReferenceEquals(scope.GetService(type.Type), context));
+            return types
+                .Where(type => CanResolve(type) || (type.IsScoped && isEndpoint))
+                .Where(type => type.Type.IsInstanceOfType(context))
+                .Any(type => ReferenceEquals(scope.GetService(type.Type), context));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -61,8 +65,9 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     /// <summary>Tracks the transaction of a context that a request has used. The context can come from a factory.</summary>
     public void TrackTransaction(ContextState state, OuterTransaction transaction)
     {
-        if (!_used.Contains((state, transaction)))
-            ImmutableInterlocked.Update(ref _used, static (used, added) => used.RemoveAll(other => !other.Transaction.IsOpen).Add(added), (state, transaction));
+        var entry = (state, transaction);
+        if (!_used.Contains(entry))
+            ImmutableInterlocked.Update(ref _used, static (used, added) => used.RemoveAll(other => !other.Transaction.IsOpen).Add(added), entry);
     }
 
     /// <summary>
@@ -70,28 +75,27 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     /// </summary>
     public void OnRequestCompleted(RunningRequest request)
     {
-        lock (_ended)
+        lock (_uncommittedLeases)
         {
-            foreach (var ended in HeldLock.From(request).Where(held => held.IsNeededLater))
+            foreach (var held in HeldLock.From(request).Where(held => held.IsNeededAfterRequest))
             {
-                var previous = _ended.GetValueOrDefault(ended.Claim.Name, []);
-                _ended[ended.Claim.Name] = [.. previous.Where(other => !other.HasSuccessor && other != ended), ended];
+                var previous = _uncommittedLeases.GetValueOrDefault(held.Entry.Name, []);
+                _uncommittedLeases[held.Entry.Name] = [.. previous.Where(other => !other.HasSuccessor && other != held), held];
 
-                // Otherwise, a loop in one scope would retain all of its leases.
-                previous.FindAll(other => other.HasSuccessor).ForEach(other => other.PreviousLeases = []);
+                // Break the chain of replaced leases, so that a loop in one scope doesn't retain all of them.
+                foreach (var replaced in previous.Where(other => other.HasSuccessor))
+                    replaced.PreviousLeases = [];
             }
         }
     }
 
     public override void OnRequestStarted(RunningRequest request)
     {
-        lock (_ended)
-        {
-            foreach (var held in _ended.Count == 0 ? [] : HeldLock.From(request).Where(held => held.Request.Transactions == this))
-                held.PreviousLeases = _ended.GetValueOrDefault(held.Claim.Name, []).FindAll(ended => ended.Claim.Token < held.Claim.Token);
-        }
+        SetPreviousLeases(request);
+        if (request.IsFenced)
+            return;
 
-        foreach (var state in request.IsFenced ? [] : GetExistingContexts())
+        foreach (var state in GetExistingContexts())
         {
             if (state.Latest is { IsOpen: true })
                 state.OnRequestStarted(request);
@@ -103,12 +107,28 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     public override Task BeforeHandlerAsync(CancellationToken cancellationToken) =>
         types.Any(static type => type.RecordsTokenOnAcquire) ? GetRecorder().RecordAsync(cancellationToken) : Task.CompletedTask;
 
+    private void SetPreviousLeases(RunningRequest request)
+    {
+        lock (_uncommittedLeases)
+        {
+            if (_uncommittedLeases.Count == 0)
+                return;
+
+            foreach (var held in HeldLock.From(request).Where(held => held.Request.Transactions == this))
+            {
+                var leasesOfLock = _uncommittedLeases.GetValueOrDefault(held.Entry.Name, []);
+                held.PreviousLeases = leasesOfLock.FindAll(other => other.Entry.Token < held.Entry.Token);
+            }
+        }
+    }
+
     private EarlyTokenRecorder GetRecorder() => LazyInitializer.EnsureInitialized(ref _recorder, () => new EarlyTokenRecorder(scope, types));
 
     private bool CanResolve(GuardedContextType type) => type.IsIndependentOfScope || _created.Contains(type.Type);
 
     private IEnumerable<ContextState> GetExistingContexts() => types
         .Where(CanResolve)
-        .Select(type => ContextState.Find(Find(scope, type.Type) as DbContext)).OfType<ContextState>()
+        .Select(type => ContextState.Find(Find(scope, type.Type) as DbContext))
+        .OfType<ContextState>()
         .Where(state => state.Fence is not null);
 }

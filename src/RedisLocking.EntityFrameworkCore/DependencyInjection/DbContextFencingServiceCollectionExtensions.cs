@@ -67,9 +67,15 @@ public static class DbContextFencingServiceCollectionExtensions
         }
 
         // A lock provider registers its store only if there is none. If it has already done so, this later registration takes precedence.
-        if (options.StoreAnswers
-            && services.Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService).All(ProviderServices.IsProviderStore))
+        if (options.StoreAnswers && !HasOtherResponseStore(services))
             services.AddSingleton<IAnswerStore, DbContextResponseStore<TContext>>();
-        return options.RemoveOldRows ? services.AddFencingCleanup(new OldRowCleanup(registration).RunAsync) : services;
+        if (options.RemoveOldRows)
+            services.AddFencingCleanup(new OldRowCleanup(registration).RunAsync);
+        return services;
     }
+
+    // The default store of a lock provider is ignored.
+    private static bool HasOtherResponseStore(IServiceCollection services) => services
+        .Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService)
+        .Any(service => !ProviderServices.IsProviderStore(service));
 }

@@ -12,11 +12,11 @@ internal static class ContextGuard
         watch.ThrowIfFailed();
         try
         {
-            var isFirst = watch.Passed.IsEmpty;
+            var isFirst = watch.Leases.IsEmpty;
             await CheckTokenAsync(watch, lease, cancellationToken).ConfigureAwait(false);
             watch.History.IsGuarded = true;
             await SavePendingChangesAsync(watch, $"the guard of lock '{lease.Name}'", cancellationToken).ConfigureAwait(false);
-            watch.Passed.Add(lease);
+            watch.Leases.Add(lease);
             await TrackedEntities.RefreshAsync(watch.History, watch.Saves.Saved, isFirst, cancellationToken).ConfigureAwait(false);
             await watch.Joined.RefreshAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -29,21 +29,24 @@ internal static class ContextGuard
     }
 
     /// <summary>Saves the changes that were made under a previous lock of the transaction, because a reload would discard them.</summary>
+    /// <param name="watch">The watch of the transaction.</param>
+    /// <param name="guardDescription">The description of the guard for the error message.</param>
+    /// <param name="cancellationToken">Cancels the save.</param>
     /// <exception cref="InvalidOperationException">
     /// The transaction has no previous lock, or a change was abandoned or would overwrite a change of another transaction.
     /// </exception>
-    public static async Task SavePendingChangesAsync(TransactionWatch watch, string before, CancellationToken cancellationToken)
+    public static async Task SavePendingChangesAsync(TransactionWatch watch, string guardDescription, CancellationToken cancellationToken)
     {
         if (TrackedEntities.GetUnsaved(watch.Context) is not [_, ..] unsaved)
             return;
 
-        var rejected = watch.Passed.IsEmpty ? unsaved : unsaved.FindAll(entry => watch.Saves.Abandoned.Contains(entry.Entity));
+        var rejected = watch.Leases.IsEmpty ? unsaved : unsaved.FindAll(entry => watch.Saves.Abandoned.Contains(entry.Entity));
         if (rejected.Count == 0)
             rejected = await new StaleChanges(watch.History, unsaved, watch.Saves.Saved).FindAsync(cancellationToken).ConfigureAwait(false);
         if (rejected.Count > 0)
         {
             throw new InvalidOperationException(
-                $"{watch.Context.GetType().Name} has changes from before {before}: {TrackedEntities.Describe(rejected)}. "
+                $"{watch.Context.GetType().Name} has changes from before {guardDescription}: {TrackedEntities.Describe(rejected)}. "
                 + "They might be based on data that a previous lock holder has since changed, or remain from a failed save or a rollback. "
                 + "Make them after the guard, or save or discard them before it.");
         }
@@ -57,10 +60,11 @@ internal static class ContextGuard
     {
         try
         {
-            foreach (var lease in watch.Passed.RemoveAfter(savepoint))
+            var undone = watch.Leases.RemoveAfter(savepoint);
+            foreach (var lease in undone)
             {
                 await CheckTokenAsync(watch, lease, cancellationToken).ConfigureAwait(false);
-                watch.Passed.Add(lease);
+                watch.Leases.Add(lease);
             }
         }
         catch (Exception failure)
@@ -74,7 +78,8 @@ internal static class ContextGuard
     {
         // Don't set an idle limit that can't be removed, because it would terminate the connection for its next user in the pool.
         var staysOnConnection = watch.Tables.Provider.HasSessionIdleLimit;
-        var idleLimit = staysOnConnection && watch.RemoveAtEnd is null ? null : DbContextFencingOptions.GetIdleLimit(lease, watch.IdleLimit);
+        var canSetLimit = !staysOnConnection || watch.RemoveAtEnd is not null;
+        var idleLimit = canSetLimit ? DbContextFencingOptions.GetIdleLimit(lease, watch.IdleLimit) : null;
 
         // In a TransactionScope, the driver retains the physical connection even while EF Core has closed it.
         var database = watch.Context.Database;

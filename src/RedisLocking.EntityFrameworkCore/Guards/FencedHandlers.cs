@@ -7,7 +7,8 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// <summary>Finds the <c>[Fenced]</c> handlers of the current async flow, so that commands of other contexts can be related to their transactions.</summary>
 internal static class FencedHandlers
 {
-    public static bool Any => RunningRequest.Find(static request => request.DatabaseState is TransactionWatch { HasHandler: true }) is not null;
+    public static bool IsAnyRunning =>
+        RunningRequest.Find(static request => request.DatabaseState is TransactionWatch { HasHandler: true }) is not null;
 
     /// <summary>Returns the fenced transaction that the context has joined with <c>UseTransaction</c>, or null.</summary>
     public static TransactionWatch? FindJoined(DbContext? context, DbTransaction? transaction) =>
@@ -16,7 +17,7 @@ internal static class FencedHandlers
     /// <summary>
     /// Returns whether a <c>[Fenced]</c> handler is running in the context's database. If so, the context can write only in that handler's transaction.
     /// </summary>
-    public static bool Covers(DbContext context) => Find(watch => watch.IsInDatabaseOf(context)) is not null;
+    public static bool IsRunningInDatabaseOf(DbContext context) => Find(watch => watch.IsInDatabaseOf(context)) is not null;
 
     /// <summary>Returns the fenced transaction of another context in the same database, or null.</summary>
     public static TransactionWatch? FindInOtherContext(DbContext context) =>
@@ -28,18 +29,23 @@ internal static class FencedHandlers
         if (FindJoined(context, transaction) is { } joined)
         {
             joined.ThrowIfFailed();
+            return;
         }
-        else if (context is not null && FindInOtherContext(context)?.Context.GetType().Name is { } fenced)
-        {
-            var name = context.GetType().Name;
-            throw new InvalidOperationException(
-                $"{(name == fenced ? $"A second {name}" : name)} cannot write or begin a transaction inside a handler that is fenced with {fenced}, "
-                + "because the fence would not cover it. "
-                + $"Use the {fenced} of the request's scope, or join its transaction with SetDbConnection and UseTransaction.");
-        }
+
+        if (context is null || FindInOtherContext(context) is not { } other)
+            return;
+
+        var fenced = other.Context.GetType().Name;
+        var name = context.GetType().Name;
+        var subject = name == fenced ? $"A second {name}" : name;
+        throw new InvalidOperationException(
+            $"{subject} cannot write or begin a transaction inside a handler that is fenced with {fenced}, because the fence would not cover it. "
+            + $"Use the {fenced} of the request's scope, or join its transaction with SetDbConnection and UseTransaction.");
     }
 
-    private static TransactionWatch? Find(Func<TransactionWatch, bool> matches) =>
-        RunningRequest.Find(request => request.DatabaseState is TransactionWatch { HasHandler: true } watch && matches(watch))
-            ?.DatabaseState as TransactionWatch;
+    private static TransactionWatch? Find(Func<TransactionWatch, bool> matches)
+    {
+        var found = RunningRequest.Find(request => request.DatabaseState is TransactionWatch { HasHandler: true } watch && matches(watch));
+        return found?.DatabaseState as TransactionWatch;
+    }
 }

@@ -16,7 +16,11 @@ internal sealed class GuardedLeases
     public ILockLease? First => _leases.FirstOrDefault();
 
     /// <summary>Returns whether all locks of the lease are guarded, so that their next holder waits for the transaction.</summary>
-    public bool Includes(ILockLease lease) => !lease.Flatten().Except(_leases.SelectMany(passed => passed.Flatten())).Any();
+    public bool Includes(ILockLease lease)
+    {
+        var guardedLocks = _leases.SelectMany(guarded => guarded.Flatten());
+        return lease.Flatten().All(guardedLocks.Contains);
+    }
 
     public void Add(ILockLease lease)
     {
@@ -32,9 +36,9 @@ internal sealed class GuardedLeases
     /// <summary>Removes the leases that were guarded after a savepoint, and returns those that are still in use.</summary>
     public List<ILockLease> RemoveAfter(string savepoint)
     {
-        var kept = CountAt(savepoint);
-        var undone = _leases[kept..];
-        _leases.RemoveRange(kept, undone.Count);
+        var remainingCount = CountAt(savepoint);
+        var undone = _leases[remainingCount..];
+        _leases.RemoveRange(remainingCount, undone.Count);
         return undone.FindAll(lease => !_released.Contains(lease));
     }
 

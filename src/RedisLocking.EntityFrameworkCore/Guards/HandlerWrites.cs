@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Commands;
@@ -16,19 +15,19 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     private bool _isProbed;
 
     /// <summary>Gets whether the handler has written through EF Core.</summary>
-    public bool Any { get; private set; }
+    public bool HasWritten { get; private set; }
 
-    /// <summary>Call this before a <c>[Fenced]</c> handler runs.</summary>
+    /// <summary>Resets the state before a <c>[Fenced]</c> handler runs.</summary>
     /// <param name="isBegunForHandler">Whether the library began the transaction for the handler. If so, the handler expects each save to be atomic.</param>
     public void Begin(bool isBegunForHandler)
     {
         _isBegunForHandler = isBegunForHandler;
-        Any = false;
+        HasWritten = false;
     }
 
     /// <summary>
-    /// Call this before a save that has changes. If its command were rejected instead, EF Core would throw a <see cref="DbUpdateException"/>, as it does for
-    /// a duplicate key.
+    /// Throws before a save that has changes if the transaction isn't open. If the save's command were rejected instead, EF Core would throw a
+    /// <see cref="DbUpdateException"/>, as it does for a duplicate key.
     /// </summary>
     public void BeforeSave()
     {
@@ -36,36 +35,41 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         _isProbed = true;
     }
 
-    /// <summary>Call this before each command that might write. It blocks, because the interceptor method that calls it is synchronous.</summary>
+    /// <summary>Throws before a command that might write if the transaction isn't open. It blocks, because its calling interceptor is synchronous.</summary>
     public void BeforeCommand(CommandSource source, string sql)
     {
         var isSave = source == CommandSource.SaveChanges;
-        if (!(isSave && (_isSaveInProgress || _isProbed)))
+        var isAlreadyChecked = isSave && (_isSaveInProgress || _isProbed);
+        if (!isAlreadyChecked)
             ThrowIfEndedAsync().GetAwaiter().GetResult();
 
         _isProbed = false;
         _isSaveInProgress |= isSave;
         _hasSentRawSql |= source is CommandSource.ExecuteSqlRaw or CommandSource.FromSqlQuery;
-        Any |= !isSave && RawSql.GetEffect(sql, watch.Tables.Fences.Database!) is SqlEffect.RawWrite or SqlEffect.Standalone;
+        HasWritten |= !isSave && RawSql.GetEffect(sql, watch.Tables.Fences.Database!) is SqlEffect.RawWrite or SqlEffect.Standalone;
     }
 
     public void OnSaved(int entities)
     {
         _isSaveInProgress = false;
         _isProbed = false;
-        Any |= entities > 0;
+        HasWritten |= entities > 0;
     }
 
-    /// <summary>Call this when EF Core has rolled a failed save back to its savepoint.</summary>
+    /// <summary>Marks the current save as undone, after EF Core has rolled it back to its savepoint.</summary>
     public void OnSaveRolledBack() => _isSaveInProgress = false;
 
-    /// <summary>Call this when a save has failed or was canceled.</summary>
+    /// <summary>Fails the transaction if a failed or canceled save might have been partially applied.</summary>
     public void OnSaveInterrupted()
     {
         var mayBePartial = _isSaveInProgress && _isBegunForHandler && watch.HasHandler && watch.Savepoints.Count == 0;
         _isSaveInProgress = false;
         _isProbed = false;
-        if (mayBePartial && TrackedEntities.GetUnsaved(watch.Context).Sum(entry => entry.Metadata.GetTableMappings().Count()) > 1)
+        if (!mayBePartial)
+            return;
+
+        var rowCount = TrackedEntities.GetUnsaved(watch.Context).Sum(entry => entry.Metadata.GetTableMappings().Count());
+        if (rowCount > 1)
         {
             watch.Fail(new InvalidOperationException(
                 $"A save of multiple rows in {watch.Context.GetType().Name} was interrupted, and EF Core has not undone its first part, so nothing is "
@@ -80,11 +84,15 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         var provider = watch.Tables.Provider;
         if (provider.EndsTransactionsUnnoticed)
             await watch.ProbeAsync().ConfigureAwait(false);
-        if (!_hasSentRawSql || provider.Restart is not { } restart || watch.Local is null || LocalTransaction.Find(watch.Local) is not { } session)
+        if (!_hasSentRawSql || provider.InverseProbe is not { } inverseProbe)
+            return;
+        if (watch.Local is null || LocalTransaction.Find(watch.Local) is not { } session)
             return;
 
+        // The statement fails inside a transaction, so its success shows that the raw SQL has committed or rolled back.
         _hasSentRawSql = false;
-        if (await session.ExecuteExpectingErrorAsync(restart).ConfigureAwait(false) is not DbException)
+        var error = await session.ExecuteExpectingErrorAsync(inverseProbe).ConfigureAwait(false);
+        if (error is null)
         {
             watch.Fail(watch.CreateEndedEarlyException(cause: null));
             watch.ThrowIfFailed();

@@ -12,10 +12,14 @@ internal sealed class JoinedContexts(TransactionWatch watch)
 {
     private readonly HashSet<TrackingHistory> _contexts = [];
 
+    /// <summary>Adds a context and reloads its entities, unless it has already joined.</summary>
     public Task JoinAsync(TrackingHistory joined, CancellationToken cancellationToken)
     {
         watch.ThrowIfFailed();
-        return _contexts.Add(joined) ? RefreshAsync(joined, isFirstGuard: true, cancellationToken) : Task.CompletedTask;
+        if (!_contexts.Add(joined))
+            return Task.CompletedTask;
+
+        return RefreshAsync(joined, isFirstGuard: true, cancellationToken);
     }
 
     /// <summary>Reloads the entities of the joined contexts. Call this after the guard of an additional lock.</summary>
@@ -32,8 +36,8 @@ internal sealed class JoinedContexts(TransactionWatch watch)
     {
         var overwriting = new StaleChanges(joined, unsaved, new SavedMembers());
         var stale = await overwriting.FindAsync(cancellationToken).ConfigureAwait(false);
-        stale.AddRange(await TrackedEntities.FindOutdatedAsync(joined, cancellationToken).ConfigureAwait(false));
-        return [.. stale.Select(entry => entry.Metadata.ShortName()).Distinct(StringComparer.Ordinal)];
+        var outdated = await TrackedEntities.FindOutdatedAsync(joined, cancellationToken).ConfigureAwait(false);
+        return [.. stale.Concat(outdated).Select(entry => entry.Metadata.ShortName()).Distinct(StringComparer.Ordinal)];
     }
 
     private async Task RefreshAsync(TrackingHistory joined, bool isFirstGuard, CancellationToken cancellationToken)
@@ -46,8 +50,11 @@ internal sealed class JoinedContexts(TransactionWatch watch)
             if (unsaved.Count == 0)
             {
                 await TrackedEntities.RefreshAsync(joined, new SavedMembers(), isFirstGuard, cancellationToken).ConfigureAwait(false);
+                return;
             }
-            else if (await FindStaleAsync(joined, unsaved, cancellationToken).ConfigureAwait(false) is [_, ..] stale)
+
+            var stale = await FindStaleAsync(joined, unsaved, cancellationToken).ConfigureAwait(false);
+            if (stale.Count > 0)
             {
                 throw new InvalidOperationException(
                     $"The {joined.Context.GetType().Name} that has joined the fenced transaction tracks entities whose rows have changed: "

@@ -15,32 +15,32 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
 
     protected override TransactionWatch Watch => watch;
 
-    private List<SavepointTransaction> Open => watch.Savepoints;
+    private List<SavepointTransaction> OpenSavepoints => watch.Savepoints;
 
     public void Begin()
     {
         CreateSavepoint(_name);
-        Open.Add(this);
+        OpenSavepoints.Add(this);
     }
 
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         await CreateSavepointAsync(_name, cancellationToken).ConfigureAwait(false);
-        Open.Add(this);
+        OpenSavepoints.Add(this);
     }
 
     public override void Commit()
     {
         BeforeCommit();
         Inner.ReleaseSavepoint(_name);
-        Leave();
+        MarkEnded();
     }
 
     public override async Task CommitAsync(CancellationToken cancellationToken = default)
     {
         BeforeCommit();
         await Inner.ReleaseSavepointAsync(_name, cancellationToken).ConfigureAwait(false);
-        Leave();
+        MarkEnded();
     }
 
     public override void Rollback()
@@ -59,7 +59,7 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
     {
         try
         {
-            if (BeforeRollback())
+            if (TryStartRollback())
                 RollbackToSavepoint(_name);
         }
         catch (Exception failure)
@@ -73,7 +73,7 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
     {
         try
         {
-            if (BeforeRollback())
+            if (TryStartRollback())
                 await RollbackToSavepointAsync(_name).ConfigureAwait(false);
         }
         catch (Exception failure)
@@ -89,22 +89,27 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
         RunningRequest.Innermost?.WarnOnce(FencingLog.InnerCommit, watch.Context.GetType().Name);
     }
 
-    private bool BeforeRollback()
+    /// <summary>Marks the savepoint as ended, so that the caller can roll back to it. Returns false if it has already ended.</summary>
+    private bool TryStartRollback()
     {
-        if (!Open.Contains(this))
+        if (!OpenSavepoints.Contains(this))
             return false;
 
-        Leave();
+        MarkEnded();
         watch.ThrowIfFailed();
         return true;
     }
 
     // Ending a savepoint also ends the savepoints that are nested in it.
-    private void Leave() => Open.RemoveRange(Open.IndexOf(this), Open.Count - Open.IndexOf(this));
+    private void MarkEnded()
+    {
+        var index = OpenSavepoints.IndexOf(this);
+        OpenSavepoints.RemoveRange(index, OpenSavepoints.Count - index);
+    }
 
     private void ThrowIfEnded()
     {
-        if (!Open.Contains(this))
+        if (!OpenSavepoints.Contains(this))
             throw new InvalidOperationException("This transaction has ended.");
     }
 }

@@ -16,6 +16,7 @@ internal sealed class TransactionSaves(DbContext context)
     // A stack, because an interceptor can save during a save. EF Core raises no event for a canceled save, so its entry remains below the later ones.
     private readonly Stack<SavedMembers> _running = [];
 
+    /// <summary>Gets the members that the transaction has saved and not rolled back.</summary>
     public SavedMembers Saved { get; private set; } = new();
 
     /// <summary>
@@ -35,7 +36,7 @@ internal sealed class TransactionSaves(DbContext context)
         Abandoned.UnionWith(TrackedEntities.GetUnsaved(context).Select(entry => entry.Entity));
     }
 
-    /// <summary>Call this before a guard saves pending changes.</summary>
+    /// <summary>Records for each savepoint which of its older changes a guard is about to save, because a rollback to it would lose them.</summary>
     public void OnGuardSaving(List<EntityEntry> unsaved)
     {
         foreach (var savepoint in _savepoints.Values)

@@ -58,6 +58,7 @@ internal sealed class TransactionWatch
     /// <summary>Gets the underlying transaction, or null if the transaction is a <see cref="Scope"/>.</summary>
     public DbTransaction? Local { get; }
 
+    /// <summary>Gets the transaction of the <c>TransactionScope</c>, or null if the transaction is <see cref="Local"/>.</summary>
     public Transaction? Scope { get; }
 
     /// <summary>Gets or sets the idle limit that was passed to <c>AddFence</c>, <c>AddFencing</c> or <c>UseFencing</c>.</summary>
@@ -68,7 +69,8 @@ internal sealed class TransactionWatch
     /// </summary>
     public Action<IAsyncDisposable>? RemoveAtEnd { get; init; }
 
-    public GuardedLeases Passed { get; } = new();
+    /// <summary>Gets the leases whose guards have succeeded in the transaction.</summary>
+    public GuardedLeases Leases { get; } = new();
 
     /// <summary>Gets or sets whether a <c>[Fenced]</c> handler is running. The handler doesn't own the transaction, so it can't end the watch.</summary>
     public bool HasHandler { get; set; }
@@ -94,7 +96,7 @@ internal sealed class TransactionWatch
 
     // EF Core clears its current transaction both when the connection is lost and when the owner completes it. After a lost connection, only a call to End
     // shows that the owner has completed it.
-    private bool IsOver => !HasHandler && (_hasLostConnection ? !IsSameRental() : !IsCurrent);
+    private bool IsOver => !HasHandler && (_hasLostConnection ? IsDisposedOrReturnedToPool() : !IsCurrent);
 
     /// <summary>Stops the watch if its transaction has completed, and returns whether the watch is stopped.</summary>
     public bool EndIfOver()
@@ -104,7 +106,7 @@ internal sealed class TransactionWatch
         return _hasEnded;
     }
 
-    public bool IsOf(IDbContextTransaction transaction) => transaction == _local;
+    public bool IsWatching(IDbContextTransaction transaction) => transaction == _local;
 
     public bool IsInDatabaseOf(DbContext other) =>
         Context.GetType() == other.GetType() || (_connectionString is not null && _connectionString == other.Database.GetConnectionString());
@@ -120,6 +122,7 @@ internal sealed class TransactionWatch
         Connection.StateChange -= OnStateChange;
     }
 
+    /// <summary>Sets the failure that every later use throws, unless the transaction has already failed.</summary>
     public void Fail(Exception failure) => _failure ??= ExceptionDispatchInfo.Capture(failure);
 
     /// <summary>
@@ -127,13 +130,14 @@ internal sealed class TransactionWatch
     /// </summary>
     public void Reject(Exception rejection) => _failure = ExceptionDispatchInfo.Capture(rejection);
 
+    /// <summary>Makes the next use check that the transaction still exists, because the database might have rolled it back after the error.</summary>
     public void OnError() => _hasSeenError = true;
 
     public void ThrowIfFailed()
     {
         if (_failure is null && IsDisconnected)
             LoseConnection();
-        if (_failure is null && !(IsCurrent && IsOpenForDriver() && Transaction.Current == Scope))
+        if (_failure is null && !IsStillInUse())
         {
             Fail(new InvalidOperationException(
                 $"The guarded transaction of {Name} was ended or left before its work was done. "
@@ -179,6 +183,8 @@ internal sealed class TransactionWatch
         }
     }
 
+    private bool IsStillInUse() => IsCurrent && IsOpenForDriver() && Transaction.Current == Scope;
+
     private bool IsOpenForDriver() => Local is null || LocalTransaction.Find(Local) is not null;
 
     private bool IsInScope()
@@ -193,15 +199,16 @@ internal sealed class TransactionWatch
         }
     }
 
-    private bool IsSameRental()
+    private bool IsDisposedOrReturnedToPool()
     {
         try
         {
-            return Context.Database is not null && History.IsCurrent;
+            _ = Context.Database; // Throws if the context is disposed.
+            return !History.IsCurrent;
         }
         catch (ObjectDisposedException)
         {
-            return false;
+            return true;
         }
     }
 
@@ -236,7 +243,8 @@ internal sealed class TransactionWatch
         Saves.OnSaveFailed();
     }
 
-    // This also blocks Dapper and contexts without the interceptors. It must not throw, because some drivers would leave the connection open.
+    // After a failure, a reopened connection is closed again, which also stops Dapper and contexts without the interceptors. This handler must not throw,
+    // because some drivers would leave the connection open.
     private void OnStateChange(object? sender, StateChangeEventArgs change)
     {
         if (IsOver)

@@ -62,7 +62,7 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
         if (Watch is not { } watch)
             return;
 
-        watch.Passed.OnSavepointCreated(name);
+        watch.Leases.OnSavepointCreated(name);
         watch.Saves.OnSavepointCreated(name);
     }
 
@@ -72,7 +72,8 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
             return Task.CompletedTask;
 
         watch.Saves.AbandonChanges();
-        if (watch.Saves.RollBackTo(savepoint) is not { } lost)
+        var lost = watch.Saves.RollBackTo(savepoint);
+        if (lost is null)
             return ContextGuard.RestoreGuardsAsync(watch, savepoint, cancellationToken);
 
         // The exception is thrown on the next use, because here it would hide the reason for the rollback.

@@ -24,21 +24,21 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
 
     public ValueTask<InterceptionResult<DbDataReader>> ReaderExecutingAsync(
         DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result, CancellationToken cancellationToken = default) =>
-        ThenAsync(BeforeAsync(command, eventData, cancellationToken), result);
+        WaitAsync(BeforeAsync(command, eventData, cancellationToken), result);
 
     public InterceptionResult<int> NonQueryExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<int> result) =>
         Wait(BeforeAsync(command, eventData, default), result);
 
     public ValueTask<InterceptionResult<int>> NonQueryExecutingAsync(
         DbCommand command, CommandEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
-        ThenAsync(BeforeAsync(command, eventData, cancellationToken), result);
+        WaitAsync(BeforeAsync(command, eventData, cancellationToken), result);
 
     public InterceptionResult<object> ScalarExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<object> result) =>
         Wait(BeforeAsync(command, eventData, default), result);
 
     public ValueTask<InterceptionResult<object>> ScalarExecutingAsync(
         DbCommand command, CommandEventData eventData, InterceptionResult<object> result, CancellationToken cancellationToken = default) =>
-        ThenAsync(BeforeAsync(command, eventData, cancellationToken), result);
+        WaitAsync(BeforeAsync(command, eventData, cancellationToken), result);
 
     public DbDataReader ReaderExecuted(DbCommand command, CommandExecutedEventData eventData, DbDataReader result)
     {
@@ -54,20 +54,20 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
 
     public ValueTask<int> NonQueryExecutedAsync(
         DbCommand command, CommandExecutedEventData eventData, int result, CancellationToken cancellationToken = default) =>
-        ThenAsync(AfterAsync(command, eventData.Context), result);
+        WaitAsync(AfterAsync(command, eventData.Context), result);
 
     public object? ScalarExecuted(DbCommand command, CommandExecutedEventData eventData, object? result) =>
         Wait(AfterAsync(command, eventData.Context), result);
 
     public ValueTask<object?> ScalarExecutedAsync(
         DbCommand command, CommandExecutedEventData eventData, object? result, CancellationToken cancellationToken = default) =>
-        ThenAsync(AfterAsync(command, eventData.Context), result);
+        WaitAsync(AfterAsync(command, eventData.Context), result);
 
     public InterceptionResult DataReaderClosing(DbCommand command, DataReaderClosingEventData eventData, InterceptionResult result) =>
         Wait(AfterReaderAsync(command, eventData), result);
 
     public ValueTask<InterceptionResult> DataReaderClosingAsync(DbCommand command, DataReaderClosingEventData eventData, InterceptionResult result) =>
-        ThenAsync(AfterReaderAsync(command, eventData), result);
+        WaitAsync(AfterReaderAsync(command, eventData), result);
 
     public void CommandFailed(DbCommand command, CommandErrorEventData eventData) => CommandFailedAsync(command, eventData).GetAwaiter().GetResult();
 
@@ -88,7 +88,9 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
     {
         if (eventData.Context is not { } context || ContextState.GetOrCreate(context) is not { Fence: { } fence } state)
             return;
-        if (!fence.TrySkipCommand(eventData.CommandSource))
+
+        var isSkipped = fence.TrySkipCommand(eventData.CommandSource);
+        if (!isSkipped)
             await FenceCommandAsync(state, command, eventData, cancellationToken).ConfigureAwait(false);
     }
 
@@ -96,7 +98,8 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
     {
         var context = state.Context;
         var fence = state.Fence!;
-        var (facts, locks) = await fence.DescribeAsync(command, new(eventData.CommandSource, state.HasRawSql), state.IsHandedOut).ConfigureAwait(false);
+        var initialFacts = new CommandFacts(eventData.CommandSource, state.HasRawSql);
+        var (facts, locks) = await fence.DescribeAsync(command, initialFacts, state.IsExposed).ConfigureAwait(false);
         var writer = facts.HasLocks && fence.NeedsWriteLock ? ScopeContexts.FindOtherWriter(context) : null;
         var steps = CommandRules.Decide(facts with { HasOtherWriter = writer is not null });
         if (steps.HasFlag(FenceSteps.LeaveToWriter))
@@ -121,12 +124,12 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
     }
 
     private static Task AfterAsync(DbCommand command, DbContext? context, bool hasFailed = false) =>
-        FindFence(context) is { } fence && fence.HasTransactionOf(command) ? fence.EndCommandAsync(hasFailed) : Task.CompletedTask;
+        FindFence(context) is { } fence && fence.HasHiddenTransaction(command) ? fence.EndCommandAsync(hasFailed) : Task.CompletedTask;
 
     // The reader must be closed before the commit. EF Core closes it again, which has no effect.
     private static async Task AfterReaderAsync(DbCommand command, DataReaderClosingEventData eventData)
     {
-        if (command.Transaction is null || FindFence(eventData.Context) is not { } fence || !fence.HasTransactionOf(command))
+        if (command.Transaction is null || FindFence(eventData.Context) is not { } fence || !fence.HasHiddenTransaction(command))
             return;
 
         var hasFailed = true;

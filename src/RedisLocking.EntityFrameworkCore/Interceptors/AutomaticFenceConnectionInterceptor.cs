@@ -22,7 +22,8 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
         var context = eventData.Context;
         result.StateChange += (sender, change) =>
         {
-            if (change.CurrentState == ConnectionState.Open && FindState(context, (DbConnection)sender) is { Fence.Opens.IsThroughEF: false } state)
+            var state = change.CurrentState == ConnectionState.Open ? FindState(context, (DbConnection)sender) : null;
+            if (state is { Fence.OpenTracker.IsOpeningThroughEF: false })
                 AfterOpenByApplication(state);
             else if (change.CurrentState == ConnectionState.Closed)
                 AfterClose(context);
@@ -53,7 +54,7 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
             }
         }
 
-        fence.Opens.IsThroughEF = true;
+        fence.OpenTracker.IsOpeningThroughEF = true;
         return result;
     }
 
@@ -78,7 +79,7 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
             }
         }
 
-        fence.Opens.IsThroughEF = true;
+        fence.OpenTracker.IsOpeningThroughEF = true;
         return result;
     }
 
@@ -97,7 +98,8 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
         return Task.CompletedTask;
     }
 
-    public void ConnectionFailed(DbConnection connection, ConnectionErrorEventData eventData) => FindFence(eventData.Context)?.Opens.IsThroughEF = false;
+    public void ConnectionFailed(DbConnection connection, ConnectionErrorEventData eventData) =>
+        FindFence(eventData.Context)?.OpenTracker.IsOpeningThroughEF = false;
 
     public Task ConnectionFailedAsync(DbConnection connection, ConnectionErrorEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -106,8 +108,14 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
     }
 
     // A provider can open additional connections for a context, for example to create the database. Those are ignored.
-    private static ContextState? FindState(DbContext? context, DbConnection connection) =>
-        context is not null && ContextState.GetOrCreate(context) is { Fence: not null } state && state.Connection.DbConnection == connection ? state : null;
+    private static ContextState? FindState(DbContext? context, DbConnection connection)
+    {
+        if (context is null)
+            return null;
+
+        var state = ContextState.GetOrCreate(context);
+        return state.Fence is not null && state.Connection.DbConnection == connection ? state : null;
+    }
 
     private static bool MustRecordBeforeScope(ContextFence fence) =>
         RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && fence.CanRecordBefore(scope);
@@ -115,12 +123,12 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
     private static async Task AfterOpenAsync(ContextState state, CancellationToken cancellationToken)
     {
         var fence = state.Fence!;
-        var opens = fence.Opens;
+        var openTracker = fence.OpenTracker;
         try
         {
             fence.OnConnectionOpened();
-            opens.OnOpened(state.Connection.DbConnection);
-            if (!opens.IsOpenedByApplication || RunningRequest.Innermost is null)
+            openTracker.OnOpened(state.Connection.DbConnection);
+            if (!openTracker.IsOpenedByApplication || RunningRequest.Innermost is null)
                 return;
 
             state.RegisterUse();
@@ -131,17 +139,22 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
         }
         finally
         {
-            opens.IsThroughEF = false;
+            openTracker.IsOpeningThroughEF = false;
         }
     }
 
     // If a command breaks the connection, SqlClient closes it and waits for the Open call that raised this event. The timeout breaks that deadlock.
     private static void AfterOpenByApplication(ContextState state)
     {
-        var seconds = state.Connection.CommandTimeout ?? DefaultTimeoutSeconds;
+        var commandSeconds = state.Connection.CommandTimeout ?? DefaultTimeoutSeconds;
+
+        // Allow more time than the command timeout, so that a slow command fails with the driver's own exception. Zero means no timeout.
+        var timeout = commandSeconds == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(2 * commandSeconds);
         var mayHang = RunningRequest.Innermost is not null && SqlDatabase.Find(state.Connection.DbConnection) == SqlDatabase.SqlServer;
-        var opened = !mayHang ? AfterOpenAsync(state, CancellationToken.None) : Task.Run(() => AfterOpenAsync(state, CancellationToken.None));
-        opened.WaitAsync(seconds == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(2 * seconds), TimeProvider.System).GetAwaiter().GetResult();
+        var opened = mayHang
+            ? Task.Run(() => AfterOpenAsync(state, CancellationToken.None))
+            : AfterOpenAsync(state, CancellationToken.None);
+        opened.WaitAsync(timeout, TimeProvider.System).GetAwaiter().GetResult();
     }
 
     private static void AfterClose(DbContext? context)
@@ -149,7 +162,8 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
         if (ContextState.Find(context)?.Fence is not { } fence)
             return;
 
-        fence.WarnOfOpenConnection(RunningRequest.Find(static request => HeldLock.From(request).Any()));
-        fence.Opens.IsOpenedByApplication = false;
+        var lockedRequest = RunningRequest.Find(static request => HeldLock.From(request).Any());
+        fence.WarnOfOpenConnection(lockedRequest);
+        fence.OpenTracker.IsOpenedByApplication = false;
     }
 }

@@ -16,14 +16,14 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
     public ValueTask<InterceptionResult<DbTransaction>> TransactionStartingAsync(
         DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result,
         CancellationToken cancellationToken = default) =>
-        ThenAsync(BeforeBeginAsync(FindFence(eventData.Context), cancellationToken), result);
+        WaitAsync(BeforeBeginAsync(FindFence(eventData.Context), cancellationToken), result);
 
     public InterceptionResult TransactionCommitting(DbTransaction transaction, TransactionEventData eventData, InterceptionResult result) =>
         Wait(BeforeCommitAsync(eventData.Context, default), result);
 
     public ValueTask<InterceptionResult> TransactionCommittingAsync(
         DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
-        ThenAsync(BeforeCommitAsync(eventData.Context, cancellationToken), result);
+        WaitAsync(BeforeCommitAsync(eventData.Context, cancellationToken), result);
 
     public void TransactionCommitted(DbTransaction transaction, TransactionEndEventData eventData) =>
         TransactionCommittedAsync(transaction, eventData).GetAwaiter().GetResult();
@@ -51,7 +51,7 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
     }
 
     public ValueTask<int> SavedChangesAsync(SaveChangesCompletedEventData eventData, int result, CancellationToken cancellationToken = default) =>
-        ThenAsync(ContextState.Find(eventData.Context)?.AfterSaveAsync(), result);
+        WaitAsync(ContextState.Find(eventData.Context)?.AfterSaveAsync(), result);
 
     public void SaveChangesFailed(DbContextErrorEventData eventData) => ContextState.Find(eventData.Context)?.Fence?.OnSaveFailed();
 
@@ -77,12 +77,12 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
         if (fence is null)
             return;
 
-        fence.Opens.IsExpected = false;
+        fence.OpenTracker.ExpectsOpenByEF = false;
         await fence.EndFinishedCommandAsync().ConfigureAwait(false);
         await fence.RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
         fence.OnTransactionStarting();
     }
 
     private static Task? BeforeCommitAsync(DbContext? context, CancellationToken cancellationToken) =>
-        FindFence(context)?.BeforeCommitAsync(ContextState.GetOrCreate(context!).IsHandedOut, cancellationToken);
+        FindFence(context)?.BeforeCommitAsync(ContextState.GetOrCreate(context!).IsExposed, cancellationToken);
 }

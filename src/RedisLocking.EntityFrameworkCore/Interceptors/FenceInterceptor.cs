@@ -9,13 +9,15 @@ internal abstract class FenceInterceptor
 {
     protected static ContextFence? FindFence(DbContext? context) => context is null ? null : ContextState.GetOrCreate(context).Fence;
 
+    /// <summary>Blocks until the step has completed, and returns the interception result unchanged.</summary>
     protected static T Wait<T>(Task? step, T result)
     {
         step?.GetAwaiter().GetResult();
         return result;
     }
 
-    protected static async ValueTask<T> ThenAsync<T>(Task? step, T result)
+    /// <summary>Awaits the step, and returns the interception result unchanged.</summary>
+    protected static async ValueTask<T> WaitAsync<T>(Task? step, T result)
     {
         if (step is not null)
             await step.ConfigureAwait(false);

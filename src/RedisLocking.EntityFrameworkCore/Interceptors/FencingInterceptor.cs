@@ -25,7 +25,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         var state = ContextState.GetOrCreate(context);
         var source = eventData.CommandSource;
         state.HasRawSql = hasRawSql;
-        state.Fence?.Opens.IsExpected = true;
+        state.Fence?.OpenTracker.ExpectsOpenByEF = true;
         if (source != CommandSource.Migrations)
             state.RegisterUse();
 
@@ -77,8 +77,11 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         return Task.CompletedTask;
     }
 
-    public void CommandFailed(DbCommand command, CommandErrorEventData eventData) =>
-        (FindWatch(eventData) ?? FencedHandlers.FindJoined(eventData.Context, command.Transaction))?.OnError();
+    public void CommandFailed(DbCommand command, CommandErrorEventData eventData)
+    {
+        var watch = FindWatch(eventData) ?? FencedHandlers.FindJoined(eventData.Context, command.Transaction);
+        watch?.OnError();
+    }
 
     public Task CommandFailedAsync(DbCommand command, CommandErrorEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -89,7 +92,11 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
     // Reject the save here. If its command were rejected instead, EF Core would throw a DbUpdateException, which handlers often treat as a duplicate key.
     public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
     {
-        if (eventData.Context is { } context && FencedHandlers.Any && FindWatch(eventData) is not { HasHandler: true } && context.ChangeTracker.HasChanges())
+        if (eventData.Context is not { } context || !FencedHandlers.IsAnyRunning)
+            return result;
+
+        var isContextOfHandler = FindWatch(eventData) is { HasHandler: true };
+        if (!isContextOfHandler && context.ChangeTracker.HasChanges())
             FencedHandlers.ThrowIfOutsideFencedTransaction(context, context.Database.CurrentTransaction?.GetDbTransaction());
         return result;
     }

@@ -37,8 +37,8 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
             IsRecommended = added.IsRecommended || previous is { Settings.IsRecommended: true },
             GuardUsage = previous is null ? added.GuardUsage : null,
         };
-        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(
-            new FencingOptionsExtension(settings, isInTest || previous is { IsInTest: true }));
+        var extension = new FencingOptionsExtension(settings, isInTest || previous is { IsInTest: true });
+        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(extension);
     }
 
     public void ApplyServices(IServiceCollection services)
@@ -55,7 +55,8 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
         PendingChangeListener.AddTo(services);
         if (settings.GuardOwnTransactions)
         {
-            services.AddScoped<ConnectionOpenTracker>().AddScoped<IConcurrencyDetector>(static scope => scope.GetRequiredService<ConnectionOpenTracker>());
+            services.AddScoped<ConnectionOpenTracker>();
+            services.AddScoped<IConcurrencyDetector>(static scope => scope.GetRequiredService<ConnectionOpenTracker>());
             services.AddSingleton<IInterceptor, AutomaticFenceConnectionInterceptor>();
             services.AddSingleton<IInterceptor, AutomaticFenceTransactionInterceptor>();
             services.AddSingleton<IInterceptor, AutomaticFenceCommandInterceptor>();
@@ -87,11 +88,14 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
 
         public override string LogFragment => "Fencing ";
 
-        public override int GetServiceProviderHashCode() =>
-            (extension.Settings.GuardOwnTransactions ? 1 : 0) + (extension.Settings.IsRecommended ? 2 : 0) + (extension.IsInTest ? 4 : 0);
+        // The settings that determine which services are registered.
+        private (bool GuardOwnTransactions, bool IsRecommended, bool IsInTest) ServiceSettings =>
+            (extension.Settings.GuardOwnTransactions, extension.Settings.IsRecommended, extension.IsInTest);
+
+        public override int GetServiceProviderHashCode() => ServiceSettings.GetHashCode();
 
         public override bool ShouldUseSameServiceProvider(DbContextOptionsExtensionInfo other) =>
-            other is ExtensionInfo && other.GetServiceProviderHashCode() == GetServiceProviderHashCode();
+            other is ExtensionInfo info && info.ServiceSettings == ServiceSettings;
 
         public override void PopulateDebugInfo(IDictionary<string, string> debugInfo) =>
             debugInfo["RedisLocking:Fencing"] = extension.Settings.GuardOwnTransactions ? "own transactions" : "requests";

@@ -13,16 +13,19 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// </remarks>
 internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
 {
+    // SQL Server's error "New transaction is not allowed because there are other threads running in the session".
+    private const string SqlServerHasOpenReader = "3988";
+
     public GuardedTransaction Guarded { get; } = new(local) { IsHidden = true };
 
     public DbCommand Command => command;
 
     public DbDataReader? Reader { get; set; }
 
-    /// <summary>Gets or sets whether the command is raw SQL, which might have committed or rolled back the transaction.</summary>
-    public bool IsRaw { get; set; }
+    /// <summary>Gets or sets whether the command is raw SQL, which might commit or roll back the transaction.</summary>
+    public bool MayBeEndedByCommand { get; set; }
 
-    /// <summary>The exception to throw if the command attempts to write. It's set if the fence has made the transaction read-only.</summary>
+    /// <summary>Gets or sets the exception to throw if the command attempts to write. It's set if the fence has made the transaction read-only.</summary>
     public LockLostException? WriteRejection { get; set; }
 
     /// <summary>Begins a transaction for the command, or returns null if the connection doesn't allow one.</summary>
@@ -37,7 +40,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
             command.Transaction = await command.Connection!.BeginTransactionAsync(cancellationToken).ConfigureAwait(false);
             return new CommandTransaction(command.Transaction, command);
         }
-        catch (Exception failure) when (failure is InvalidOperationException || failure.Data["HelpLink.EvtID"] is "3988")
+        catch (Exception failure) when (failure is InvalidOperationException || failure.Data[DriverErrors.SqlServerNumberKey] is SqlServerHasOpenReader)
         {
             return null;
         }

@@ -22,24 +22,24 @@ internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContex
     private int _operations;
 
     /// <summary>Gets or sets whether EF Core is about to open the connection for a transaction, or for a command that isn't a query or a save.</summary>
-    public bool IsExpected { get; set; }
+    public bool ExpectsOpenByEF { get; set; }
 
-    /// <summary>Whether EF is opening the connection, for itself or for <c>OpenConnection</c>.</summary>
-    public bool IsThroughEF { get; set; }
+    /// <summary>Gets or sets whether EF Core is opening the connection, for its own operation or for the application's <c>OpenConnection</c> call.</summary>
+    public bool IsOpeningThroughEF { get; set; }
 
-    /// <summary>Whether the application has opened the connection, and it is still open.</summary>
+    /// <summary>Gets or sets whether the application has opened the connection, and it is still open.</summary>
     public bool IsOpenedByApplication { get; set; }
 
-    private bool IsForEF => IsThroughEF && (IsExpected || _operations > 0 || !_detectsOperations);
+    private bool IsOpeningForEF => IsOpeningThroughEF && (ExpectsOpenByEF || _operations > 0 || !_detectsOperations);
 
     /// <summary>Marks the next open of a connection as EF Core's. A HiLo value generator creates its command without a reference to the context.</summary>
     public static void ExpectWithoutContext(DbConnection connection) => ExpectedWithoutContext.AddOrUpdate(connection, null);
 
-    /// <summary>Call this when the connection has opened.</summary>
+    /// <summary>Updates <see cref="IsOpenedByApplication"/> after the connection has opened.</summary>
     public void OnOpened(DbConnection connection)
     {
         var wasExpected = ExpectedWithoutContext.Remove(connection);
-        IsOpenedByApplication = !IsForEF && !wasExpected;
+        IsOpenedByApplication = !IsOpeningForEF && !wasExpected;
     }
 
     public ConcurrencyDetectorCriticalSectionDisposer EnterCriticalSection()

@@ -3,35 +3,30 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Guards;
-using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-// The steps that the fence performs before and after a single command.
+// This part performs the steps that CommandRules selects for a single command.
 internal sealed partial class ContextFence
 {
-    private CommandTransaction? _hidden;
-    private GuardedTransaction? _hiddenOfSave;
-
-    /// <summary>Whether a command has nothing to check: there's no lease, no transaction, and no change that was made under a lock.</summary>
+    /// <summary>Gets a value indicating whether there is no locked request, no transaction, and no unsaved change that was made under a lock.</summary>
     private bool IsIdle => RunningRequest.Innermost is null && _hidden is null && !_tracked.HasUnsaved && GetCurrentTransaction() is null;
 
-    /// <summary>Handles a command of a request without a lock, and allocates nothing for it. Returns false if the command might need the fence.</summary>
+    /// <summary>Handles a command that can't need the fence, without allocating. Returns false for any other command.</summary>
     public bool TrySkipCommand(CommandSource source)
     {
         if (!IsIdle)
             return false;
 
-        OnCommand([], source);
+        OnCommand(locks: [], source);
 
-        // Raw SQL can select a schema, which applies until the connection is closed.
-        _hasSessionChanged = true;
-        _checker.Known.Clear();
+        // The command isn't classified, so it might be raw SQL that selects another schema.
+        OnSchemaMayHaveChanged();
         return true;
     }
 
     /// <summary>Completes the facts of a command whose connection is open, and returns them together with the locks that the command runs under.</summary>
-    public async ValueTask<(CommandFacts Facts, List<HeldLock> Locks)> DescribeAsync(DbCommand command, CommandFacts facts, bool isHandedOut)
+    public async ValueTask<(CommandFacts Facts, List<HeldLock> Locks)> DescribeAsync(DbCommand command, CommandFacts facts, bool isExposed)
     {
         var locks = HeldLock.FromCurrentFlow();
         var transaction = GetCurrentTransaction();
@@ -42,6 +37,7 @@ internal sealed partial class ContextFence
         await EndFinishedCommandAsync().ConfigureAwait(false);
         if (_hidden is not null)
         {
+            // The results of a previous command are still being read, so this command must use that command's transaction.
             transaction = _hidden.Guarded;
             command.Transaction = transaction.Local;
         }
@@ -54,21 +50,30 @@ internal sealed partial class ContextFence
         };
         if (facts is { HasLease: false, HasLocks: false, TransactionHasLocks: false })
         {
-            // The other facts are expensive, and have no effect without a lock.
+            // The other facts are expensive, and have no effect without a lock. A snapshot matters if a lock is acquired later in the transaction.
             if (transaction is { HasSnapshot: false } && _checker.Rows.UsesSnapshots(transaction))
-                transaction.HasSnapshot = EffectOf(command, facts) != SqlEffect.Setting;
+                transaction.HasSnapshot = GetEffect(command, facts) != SqlEffect.Setting;
             return (facts, locks);
         }
 
-        var kind = GetKind(transaction, isHandedOut);
-        return (facts with { IsCovered = FencedHandlers.Covers(Context), Effect = EffectOf(command, facts), Transaction = kind }, locks);
+        facts = facts with
+        {
+            Transaction = GetKind(transaction, isExposed),
+            IsCovered = FencedHandlers.IsRunningInDatabaseOf(Context),
+            Effect = GetEffect(command, facts),
+        };
+        return (facts, locks);
     }
 
-    /// <summary>Performs the steps that belong to the automatic fence. The steps of a guard have already been performed by the interceptor.</summary>
+    /// <summary>Records or checks the fencing tokens before a command, as <paramref name="steps"/> specifies.</summary>
+    /// <remarks>The steps for <c>[Fenced]</c> and <c>GuardAsync</c> are ignored here, because the fencing interceptor has already performed them.</remarks>
+    /// <exception cref="LockLostException">A newer holder has recorded its token, so the command must not run.</exception>
     public async Task BeforeCommandAsync(DbCommand command, CommandFacts facts, FenceSteps steps, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         var effect = facts.Effect;
-        var transaction = steps.HasFlag(FenceSteps.Depend) ? _hidden?.Guarded ?? _transaction : null;
+        GuardedTransaction? transaction = null;
+        if (steps.HasFlag(FenceSteps.Depend))
+            transaction = _hidden?.Guarded ?? _transaction;
         if (transaction is not null)
             DependOn(transaction, locks);
 
@@ -90,93 +95,70 @@ internal sealed partial class ContextFence
             await _checker.CheckAsync(transaction!.Locks, RowCheck.Lock(transaction, effect), cancellationToken).ConfigureAwait(false);
 
         if (steps.HasFlag(FenceSteps.TrackWrite))
-        {
-            transaction?.Effect = effect;
-            locks.ForEach(held => held.WrittenIn = transaction);
-            Warnings.OnWriteChecked(locks);
-        }
-
+            TrackWrite(transaction, effect, locks);
         TrackEffect(facts, locks);
         if (steps.HasFlag(FenceSteps.ForgetHeld))
-            transaction!.ForgetHeld();
+            transaction!.ForgetRowLocks();
         if (steps.HasFlag(FenceSteps.ForgetSchema))
             OnSchemaMayHaveChanged();
     }
 
-    public void OnReaderOpened(DbCommand command, DbDataReader reader)
-    {
-        if (_hidden?.Command == command)
-            _hidden.Reader = reader;
-    }
-
-    public bool HasTransactionOf(DbCommand command) => _hidden?.Command == command;
-
-    /// <summary>Returns the exception to throw if a command has failed because it wrote in a transaction that the fence has made read-only.</summary>
-    public LockLostException? FindRejection(DbCommand command, Exception failure) =>
-        HasTransactionOf(command) && failure is DbException { SqlState: FenceRows.ReadOnlyTransaction } ? _hidden!.WriteRejection : null;
-
-    /// <summary>With a retrying strategy, EF Core buffers all rows, but reports the end of the reader only after the application has used them.</summary>
-    public Task EndFinishedCommandAsync() => _hidden?.Reader is { IsClosed: true } ? EndCommandAsync(hasFailed: false) : Task.CompletedTask;
-
-    /// <inheritdoc cref="CommandTransaction.EndAsync"/>
-    public async Task EndCommandAsync(bool hasFailed)
-    {
-        if (Interlocked.Exchange(ref _hidden, null) is not { } hidden)
-            return;
-
-        try
-        {
-            var session = hidden.Guarded.FindSession(connection.DbConnection);
-            if (hidden.IsRaw && !hasFailed && !await IsStillOpenAsync(session, CancellationToken.None).ConfigureAwait(false))
-                Warnings.OnUnguardedSql();
-        }
-        finally
-        {
-            await hidden.EndAsync(hasFailed).ConfigureAwait(false);
-        }
-    }
-
     private void OnCommand(IReadOnlyList<HeldLock> locks, CommandSource source)
     {
-        if (_tracked.OnCommand(locks, source) is { } completedRequest)
+        var completedRequest = _tracked.OnCommand(locks, source);
+        if (completedRequest is not null)
             Warnings.OnWriteAfterRequest(completedRequest);
 
-        Opens.IsExpected = false;
+        OpenTracker.ExpectsOpenByEF = false;
         if (source == CommandSource.Migrations)
-            Opens.IsOpenedByApplication = false;
+            OpenTracker.IsOpenedByApplication = false;
+    }
+
+    private void TrackWrite(GuardedTransaction? transaction, SqlEffect effect, List<HeldLock> locks)
+    {
+        transaction?.OnWrite(effect);
+        foreach (var held in locks)
+            held.WrittenIn = transaction;
+        Warnings.OnWriteChecked(locks);
     }
 
     private void TrackEffect(CommandFacts facts, List<HeldLock> locks)
     {
         var effect = facts.Effect;
-        if (effect is not (SqlEffect.Setting or SqlEffect.PartialRollback or SqlEffect.Write))
-            locks.ForEach(held => held.HasRead = true);
-        if (effect.Writes())
-            locks.ForEach(held => held.HasWritten = true);
+        var mayRead = effect is not (SqlEffect.Setting or SqlEffect.PartialRollback or SqlEffect.Write);
+        foreach (var held in locks)
+        {
+            if (mayRead)
+                held.HasRead = true;
+            if (effect.Writes())
+                held.HasWritten = true;
+        }
 
-        _hiddenOfSave = facts.Source == CommandSource.SaveChanges ? _hidden?.Guarded : null;
+        _hiddenTransactionOfSave = facts.Source == CommandSource.SaveChanges ? _hidden?.Guarded : null;
         if (_transaction is not { } transaction)
             return;
 
-        // The commit of a [Fenced] handler also writes under the locks around it.
+        // If an enclosing request has a lock, the write of a [Fenced] handler is also committed under that lock.
         if (facts.IsCovered && effect.Writes())
-            transaction.Effect = SqlEffect.RawWrite;
+            transaction.OnWrite(SqlEffect.RawWrite);
+
+        // A setting can make the transaction read-only, or select a schema without the fence table.
         if (effect == SqlEffect.Setting)
-            transaction.IsUsable = false;
+            transaction.CanUseFenceTable = false;
         else if (!transaction.HasSnapshot && !facts.IsCovered)
             transaction.HasSnapshot = _checker.Rows.UsesSnapshots(transaction);
     }
 
-    private TransactionKind GetKind(GuardedTransaction? transaction, bool isHandedOut)
+    private TransactionKind GetKind(GuardedTransaction? transaction, bool isExposed)
     {
         if (transaction?.FindSession(connection.DbConnection) is null)
             return TransactionKind.None;
         if (transaction.Local is null)
             return TransactionKind.OfScope;
-        return isHandedOut ? TransactionKind.HandedOut : TransactionKind.OfContext;
+        return isExposed ? TransactionKind.HandedOut : TransactionKind.OfContext;
     }
 
-    private SqlEffect EffectOf(DbCommand command, CommandFacts facts) => facts.Source switch
+    private SqlEffect GetEffect(DbCommand command, CommandFacts facts) => facts.Source switch
     {
         CommandSource.Migrations or CommandSource.Scaffolding or CommandSource.ValueGenerator => SqlEffect.Setting,
         CommandSource.SaveChanges or CommandSource.ExecuteUpdate or CommandSource.ExecuteDelete => SqlEffect.Write,
@@ -184,86 +166,27 @@ internal sealed partial class ContextFence
         _ => _checker.Rows.GetEffect(command.CommandText),
     };
 
+    /// <summary>Checks the tokens in the database without a transaction, even if this context has already recorded them.</summary>
     private Task<CheckResult> RecheckAsync(List<HeldLock> locks, SqlEffect effect, CancellationToken cancellationToken)
     {
-        _checker.Known.Clear();
+        _checker.KnownRows.Clear();
         return _checker.CheckAsync(locks, RowCheck.Record(transaction: null, effect), cancellationToken);
     }
 
-    /// <summary>Wraps a command that would autocommit in a transaction that has locked the fence rows. Returns null if that isn't possible.</summary>
-    private async Task<GuardedTransaction?> BeginHiddenTransactionAsync(
-        DbCommand command, SqlEffect effect, FenceSteps steps, List<HeldLock> locks, CancellationToken cancellationToken)
-    {
-        // A token is first recorded outside of the transaction, because the command might fail.
-        var unrecorded = locks.FindAll(held => !_checker.Rows.GetClaim(held).IsRecorded);
-        await _checker.CheckAsync(unrecorded, RowCheck.Record(transaction: null, effect), cancellationToken).ConfigureAwait(false);
-
-        var hidden = await CommandTransaction.BeginAsync(command, cancellationToken).ConfigureAwait(false);
-        if (hidden is null)
-        {
-            Warnings.OnUnguardedSql();
-            await RecheckAsync(locks, effect, cancellationToken).ConfigureAwait(false);
-            return null;
-        }
-
-        // An interceptor of the application might also append to the command text.
-        var includesCommit = _checker.Rows.Provider.CommitsInCommand && !interceptors.OfType<IDbCommandInterceptor>().Any();
-        var isStreamed = !steps.HasFlag(FenceSteps.LimitIdleTime);
-        hidden.Guarded.DependOn(locks);
-        var check = isStreamed
-            ? RowCheck.Lock(hidden.Guarded, effect) with { IsCommitNext = includesCommit }
-            : CreateCommitCheck(hidden.Guarded, effect);
-        if (!await TryCheckHiddenAsync(hidden, check, cancellationToken).ConfigureAwait(false))
-            return null;
-
-        if (includesCommit)
-            hidden.AppendCommit();
-        hidden.IsRaw = steps.HasFlag(FenceSteps.WatchForCommit) && !includesCommit;
-        _hidden = hidden;
-        return hidden.Guarded;
-    }
-
-    private async Task<bool> TryCheckHiddenAsync(CommandTransaction hidden, RowCheck check, CancellationToken cancellationToken)
-    {
-        var usesTransaction = false;
-        try
-        {
-            var locks = hidden.Guarded.Locks;
-            var result = await _checker.CheckAsync(locks, check, cancellationToken).ConfigureAwait(false);
-            if (result == CheckResult.Superseded)
-            {
-                // A raw query can call a function that writes. In a read-only transaction, the database rejects that.
-                await _checker.Rows.MakeReadOnlyAsync(hidden.Guarded.FindSession(connection.DbConnection)!, cancellationToken).ConfigureAwait(false);
-                hidden.WriteRejection = _checker.Rows.CreateRejection(locks.First(held => !hidden.Guarded.Holds(held)));
-            }
-
-            usesTransaction = result != CheckResult.Skipped;
-            return usesTransaction;
-        }
-        finally
-        {
-            if (!usesTransaction)
-                await hidden.DiscardAsync().ConfigureAwait(false);
-        }
-    }
-
-    // After a deadlock or an implicit commit, MySQL would autocommit each later write. A new transaction subjects them to the check again.
+    // After a deadlock or an implicit commit, MySQL autocommits each later write, which bypasses the check before the commit. A new transaction prevents that.
     private async Task ReopenIfEndedAsync(GuardedTransaction transaction, CancellationToken cancellationToken)
     {
         var session = transaction.FindSession(connection.DbConnection)!;
         var isFenced = transaction is { Local: not null, Locks.Count: > 0, Rejection: null };
-        if (!isFenced || await IsStillOpenAsync(session, cancellationToken).ConfigureAwait(false))
+        if (!isFenced)
             return;
 
-        transaction.ForgetHeld();
-        _checker.Known.Clear();
-        await session.ExecuteAsync("START TRANSACTION", [], cancellationToken).ConfigureAwait(false);
-    }
+        var isOpen = await _checker.Rows.IsInTransactionAsync(session, cancellationToken).ConfigureAwait(false);
+        if (isOpen)
+            return;
 
-    private async Task<bool> IsStillOpenAsync(SqlSession? session, CancellationToken cancellationToken)
-    {
-        if (session is null)
-            return false;
-        return !_checker.Rows.Provider.EndsTransactionsUnnoticed || await _checker.Rows.IsInTransactionAsync(session, cancellationToken).ConfigureAwait(false);
+        transaction.ForgetRowLocks();
+        _checker.KnownRows.Clear();
+        await session.ExecuteAsync("START TRANSACTION", [], cancellationToken).ConfigureAwait(false);
     }
 }

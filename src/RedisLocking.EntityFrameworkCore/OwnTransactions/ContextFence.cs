@@ -8,23 +8,30 @@ using RedisLocking.EntityFrameworkCore.Guards;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>Fences what one context does under the locks of the current async flow, in application-managed transactions.</summary>
+/// <summary>Prevents one context from committing under a lock that a newer holder has since used. This implements <c>GuardOwnTransactions</c>.</summary>
 /// <remarks>
-/// The fence has two steps:
+/// Each lock has a row in the fence table, which contains the fencing token of the most recent holder that has used the database.
 /// <list type="number">
-/// <item>Before the first command under a lock, it records the fencing token in the fence row. From then on, no previous holder can commit.</item>
 /// <item>
-/// Before a commit, it checks that the row still has that token, and locks the row. If the row has a newer token, the commit is rejected.
-/// If the commit might bypass EF Core, this step precedes the first write.
+/// <b>The token is recorded</b> in that row before the first command under the lock (<see cref="BeforeCommandAsync"/>). From then on, no previous holder can
+/// commit. <see cref="RecordBeforeHandlerAsync"/>, <see cref="RecordBeforeTransactionAsync"/> and <see cref="RecordForApplicationAsync"/> record it earlier.
+/// </item>
+/// <item>
+/// <b>The token is checked</b> before each commit, and the row is locked until the transaction ends (<see cref="BeforeCommitAsync"/>). A write without a
+/// transaction gets one (<see cref="BeginHiddenTransactionAsync"/>). If the commit might bypass EF Core, the check precedes the write.
+/// </item>
+/// <item>
+/// <b>The work is rejected</b> with <see cref="LockLostException"/> if either step finds a newer token in the row (<see cref="TokenComparison"/>).
 /// </item>
 /// </list>
 /// A commit of a previous holder therefore either precedes the first read of this holder, or is rejected.
 /// </remarks>
 /// <param name="connection">The connection of the context.</param>
 /// <param name="idleLimit">The value of <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
-/// <param name="opens">Tracks whether EF Core or the application opens the connection.</param>
+/// <param name="openTracker">Tracks whether EF Core or the application opens the connection.</param>
 /// <param name="interceptors">The application's interceptors, which can send SQL that bypasses EF Core.</param>
-internal sealed partial class ContextFence(IRelationalConnection connection, TimeSpan? idleLimit, ConnectionOpenTracker opens, IInterceptor[] interceptors)
+internal sealed partial class ContextFence(
+    IRelationalConnection connection, TimeSpan? idleLimit, ConnectionOpenTracker openTracker, IInterceptor[] interceptors)
 {
     private readonly FenceChecker _checker = new(connection, idleLimit, new FenceWarnings(connection.Context))
     {
@@ -33,29 +40,37 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
 
     private readonly LockedEntityTracker _tracked = new(connection.Context);
     private GuardedTransaction? _transaction;
-    private bool _hasSessionChanged;
+    private bool _mayHaveSessionSettings;
 
-    public ConnectionOpenTracker Opens => opens;
+    public ConnectionOpenTracker OpenTracker => openTracker;
 
-    /// <summary>Whether the fence has rolled the transaction back.</summary>
+    /// <summary>Gets a value indicating whether the fence has rejected the current transaction and rolled it back.</summary>
     public bool WasRejected => _transaction?.Rejection is not null;
 
-    /// <summary>Gets whether a token must still be recorded in a single-writer database, where recording waits for any transaction that writes.</summary>
+    /// <summary>
+    /// Gets a value indicating whether a token must still be recorded in a database that allows only one writer, where that waits for any other writer.
+    /// </summary>
     public bool NeedsWriteLock => FindUnrecorded().Count > 0 && _checker.Rows.Provider.HasOneWriter;
 
     private DbContext Context => connection.Context;
 
     private FenceWarnings Warnings => _checker.Warnings;
 
-    /// <summary>
-    /// Whether a <c>TransactionScope</c> was begun under locks whose tokens aren't recorded yet, so that they can be recorded outside of it.
-    /// Later, the scope might have the last connection of the pool.
-    /// </summary>
-    public bool CanRecordBefore(System.Transactions.Transaction scope) =>
-        !scope.Equals(_transaction?.Identity) && FindUnrecorded() is [_, ..]
-        && HeldLock.FromCurrentFlow().TrueForAll(held => held.Request.AmbientAtStart != scope && !held.HasRead && !held.WasRecorded);
+    /// <summary>Determines whether the tokens can be recorded outside of a <c>TransactionScope</c>, before the connection enlists in it.</summary>
+    /// <remarks>
+    /// That needs a connection that isn't enlisted. If the scope is older than a lock, or the database was already used under a lock, the scope might have
+    /// the last connection of the pool.
+    /// </remarks>
+    public bool CanRecordBefore(System.Transactions.Transaction scope)
+    {
+        var isEnlisted = scope.Equals(_transaction?.Identity);
+        if (isEnlisted || FindUnrecorded().Count == 0)
+            return false;
 
-    /// <summary>Records the tokens as the first query of a handler would. The connection must be open.</summary>
+        return HeldLock.FromCurrentFlow().TrueForAll(held => held.Request.AmbientAtStart != scope && !held.HasRead && !held.WasRecorded);
+    }
+
+    /// <summary>Records the tokens for <see cref="DbContextFencingOptions.RecordTokenOnAcquire"/>. The connection must be open.</summary>
     /// <exception cref="LockLostException">A newer holder has recorded its token.</exception>
     public async Task RecordBeforeHandlerAsync(CancellationToken cancellationToken)
     {
@@ -65,70 +80,141 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
             DependOn(transaction, locks);
 
         // From now on, the handler can read through connections that the fence doesn't see.
-        locks.ForEach(held => held.HasRead = true);
+        foreach (var held in locks)
+            held.HasRead = true;
         await _checker.CheckAsync(locks, RowCheck.Record(transaction, SqlEffect.Read), cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Records the tokens before a transaction begins, because its rollback would undo that. The next command reports a rejection.</summary>
+    /// <summary>Records the tokens before a transaction begins, so that its snapshot is created afterward and its rollback can't undo them.</summary>
     public async Task RecordBeforeTransactionAsync(CancellationToken cancellationToken)
     {
+        if (connection.DbConnection.State != ConnectionState.Open)
+            return;
+
+        var locks = FindUnrecorded();
+        if (locks.Count == 0 || GetCurrentTransaction() is not null)
+            return;
+
         try
         {
-            if (connection.DbConnection.State == ConnectionState.Open && FindUnrecorded() is [_, ..] locks && GetCurrentTransaction() is null)
-                await _checker.CheckAsync(locks, RowCheck.Record(transaction: null, SqlEffect.Read), cancellationToken).ConfigureAwait(false);
+            await _checker.CheckAsync(locks, RowCheck.Record(transaction: null, SqlEffect.Read), cancellationToken).ConfigureAwait(false);
         }
         catch (LockLostException)
         {
-            // EF would leave the connection open after an exception here.
+            // EF Core would leave the connection open after an exception here. The next command finds the newer token again, and throws.
         }
     }
 
+    /// <summary>Records the tokens after the application has opened the connection, because it can then read without EF Core.</summary>
+    /// <exception cref="LockLostException">A newer holder has recorded its token, and the application has opened the connection without EF Core.</exception>
+    public async Task RecordForApplicationAsync(CancellationToken cancellationToken)
+    {
+        // Nothing is recorded in a TransactionScope, because the driver might not have enlisted the connection yet.
+        if (ApplicationTransactions.Ambient is null && FindUnrecorded() is [_, ..] locks)
+        {
+            if (OpenTracker.IsOpeningThroughEF)
+            {
+                await RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
+            }
+            else
+            {
+                // The caller is the driver's StateChange event, which is synchronous.
+                var check = RowCheck.Record(transaction: null, SqlEffect.Read) with { IsSynchronous = true };
+                await _checker.CheckAsync(locks, check, CancellationToken.None).ConfigureAwait(false);
+            }
+        }
+
+        OnConnectionExposed(HeldLock.FromCurrentFlow());
+    }
+
+    /// <summary>Checks the tokens and locks the fence rows before EF Core commits a transaction.</summary>
+    /// <param name="isExposed">Whether the application has the underlying <c>DbTransaction</c>, with which it might have released the row locks.</param>
+    /// <param name="cancellationToken">The cancellation token of the commit.</param>
+    /// <exception cref="LockLostException">A newer holder has recorded its token, so the transaction is rolled back.</exception>
+    public async Task BeforeCommitAsync(bool isExposed, CancellationToken cancellationToken)
+    {
+        if (GetCurrentTransaction() is not { } transaction)
+            return;
+
+        transaction.DependOnRecordedInnerLocks();
+        if (transaction.Locks.Count == 0)
+            return;
+
+        if (isExposed)
+            _checker.KnownRows.Clear();
+        var check = CreateCommitCheck(transaction, transaction.Effect);
+        await _checker.CheckAsync(transaction.Locks, check, cancellationToken).ConfigureAwait(false);
+        if (transaction.Effect.Writes())
+            Warnings.OnWriteChecked(transaction.Locks);
+    }
+
     /// <summary>
-    /// Call this when the connection has opened. The new session might use another schema, because it has lost the settings of the previous session or an
+    /// Checks the tokens and locks the fence rows before the application obtains the underlying <c>DbTransaction</c>, with which it can read, write and
+    /// commit without EF Core.
+    /// </summary>
+    /// <exception cref="LockLostException">A newer holder has recorded its token, so the transaction is rolled back.</exception>
+    public async Task BeforeExposingTransactionAsync()
+    {
+        if (GetCurrentTransaction() is not { Rejection: null } transaction)
+            return;
+
+        transaction.DependOnRecordedInnerLocks();
+        if (transaction.Locks.Count == 0 || FencedHandlers.IsRunningInDatabaseOf(Context))
+            return;
+
+        transaction.OnWrite(SqlEffect.RawWrite);
+
+        // Skip the rows that are already locked. The application might request the transaction again while a reader is open, when no statement can be sent.
+        var unlocked = transaction.Locks.Where(held => !transaction.HasLockedRow(held));
+        var check = RowCheck.Lock(transaction, SqlEffect.RawQuery) with { IsSynchronous = true };
+        await _checker.CheckAsync(unlocked, check, CancellationToken.None).ConfigureAwait(false);
+        OnConnectionExposed(transaction.Locks);
+        foreach (var held in transaction.Locks)
+            held.HasWritten = true;
+    }
+
+    /// <summary>Checks the tokens and locks the fence rows again, because the rollback releases the row locks from after the savepoint.</summary>
+    public Task AfterRollbackToSavepointAsync()
+    {
+        if (GetCurrentTransaction() is not { Rejection: null } transaction)
+            return Task.CompletedTask;
+
+        var locks = transaction.ForgetRowLocks();
+        if (locks.Count == 0)
+            return Task.CompletedTask;
+
+        // The transaction can still write, so the check must not treat what follows as a query.
+        _checker.KnownRows.Clear();
+        return _checker.CheckAsync(locks, RowCheck.Lock(transaction, SqlEffect.Standalone), CancellationToken.None);
+    }
+
+    /// <summary>Stores the outcome of an EF Core transaction, and removes its idle limit. The connection must still be open.</summary>
+    public Task AfterTransactionAsync(bool hasCommitted)
+    {
+        _transaction?.HasCommitted |= hasCommitted;
+        return _transaction?.RemoveIdleLimitAsync() ?? Task.CompletedTask;
+    }
+
+    /// <summary>
+    /// Makes the next command verify the tokens if the new session might use another schema, because it has lost the settings of the previous session or an
     /// interceptor has selected a tenant.
     /// </summary>
     public void OnConnectionOpened()
     {
-        if (_hasSessionChanged || Array.Exists(interceptors, static interceptor => interceptor is IDbConnectionInterceptor))
-            _checker.Known.Clear();
-        _hasSessionChanged = false;
-        _checker.WasHandedOut = false;
+        if (_mayHaveSessionSettings || Array.Exists(interceptors, static interceptor => interceptor is IDbConnectionInterceptor))
+            _checker.KnownRows.Clear();
+        _mayHaveSessionSettings = false;
+        _checker.IsConnectionExposed = false;
     }
 
-    /// <summary>Records the tokens for the SQL that the application sends on the connection that it has opened.</summary>
-    /// <exception cref="LockLostException">A newer holder has recorded its token, and the application has opened the connection without EF Core.</exception>
-    public async Task RecordForApplicationAsync(CancellationToken cancellationToken)
-    {
-        // The driver may not have joined a scope yet.
-        if (ApplicationTransactions.Ambient is null && FindUnrecorded() is [_, ..] locks)
-        {
-            var inDriverEvent = RowCheck.Record(transaction: null, SqlEffect.Read) with { IsSynchronous = true };
-            if (Opens.IsThroughEF)
-                await RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
-            else
-                await _checker.CheckAsync(locks, inDriverEvent, CancellationToken.None).ConfigureAwait(false);
-        }
-
-        MarkHandedOut(HeldLock.FromCurrentFlow());
-    }
-
-    /// <summary>
-    /// Logs a warning if the application has opened the connection. Call this late, because only then is it known that a migration didn't open it.
-    /// </summary>
-    public void WarnOfOpenConnection(RunningRequest? request)
-    {
-        if (Opens.IsOpenedByApplication && request is not null)
-            Warnings.OnConnectionOpenedByApplication(request);
-    }
-
-    /// <summary>Call this before a transaction begins. An interceptor might select another tenant for it.</summary>
+    /// <summary>Makes the next command verify the tokens if an interceptor might select another tenant for the new transaction.</summary>
     public void OnTransactionStarting()
     {
         if (interceptors.OfType<IDbTransactionInterceptor>().Any())
-            _checker.Known.Clear();
+            _checker.KnownRows.Clear();
     }
 
-    /// <summary>Call this when the context has a new transaction, so that requests that start inside that transaction can find it.</summary>
+    /// <summary>Creates the state of the context's new transaction, so that requests that start inside that transaction can add their locks to it.</summary>
     public void OnTransactionStarted() => GetCurrentTransaction();
 
     /// <summary>Makes the commit of the open transaction depend on the locks of the current async flow.</summary>
@@ -138,122 +224,14 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
             DependOn(GetCurrentTransaction()!, HeldLock.FromCurrentFlow());
     }
 
-    /// <summary>Logs a warning if the guard of a <c>[Fenced]</c> handler is about to create the snapshot of the transaction that it has joined.</summary>
-    public void BeforeGuardInJoinedTransaction()
-    {
-        var unrecorded = HeldLock.FromCurrentFlow().Find(held => !held.WasRecorded);
-        var transaction = GetCurrentTransaction();
-        if (unrecorded is not null && transaction is not null && _checker.Rows.CreatesSnapshotBeforeLocking(transaction))
-            Warnings.OnSnapshotBeforeLock(unrecorded);
-    }
-
-    /// <summary>Call this when a request starts inside the open transaction.</summary>
-    public void OnRequestStarted(RunningRequest request)
-    {
-        foreach (var held in HeldLock.From(request))
-        {
-            held.IsNeededLater = true;
-            _transaction?.InnerLocks.Enqueue(held);
-            if (_transaction is { HasSnapshot: true } && held.Request == request)
-                Warnings.OnSnapshotBeforeLock(held);
-        }
-    }
-
-    /// <summary>Call this when a request that has used the context completes. Returns whether the request leaves unsaved changes.</summary>
-    /// <param name="request">The request that has completed.</param>
-    /// <param name="belongsToScope">Whether the context belongs to the request's scope. Any other context might be in use on another thread.</param>
-    /// <param name="hasTransaction">Whether the application has a transaction open.</param>
-    public bool OnRequestCompleted(RunningRequest request, bool belongsToScope, bool hasTransaction)
-    {
-        WarnOfOpenConnection(request);
-        List<HeldLock> locks = [.. HeldLock.From(request)];
-
-        // The transaction of an enclosing [Fenced] handler already guards the changes that a nested fenced request leaves.
-        var isStillGuarded = request.IsFenced && FencedHandlers.Covers(Context);
-        var hasUnsaved = belongsToScope && locks.Count > 0 && !isStillGuarded && _tracked.OnRequestCompleted(locks);
-        if (hasUnsaved || hasTransaction || _transaction is { Local: null, IsOpen: true })
-        {
-            locks.ForEach(held => held.IsNeededLater = true);
-            return hasUnsaved;
-        }
-
-        if (!belongsToScope && locks.Count > 0)
-            _tracked.MarkOutlived(request);
-        if (request.Enclosing is null)
-            _tracked.OnOutermostRequestCompleted();
-        return false;
-    }
-
-    /// <inheritdoc cref="LockedEntityTracker.OnAttached"/>
-    public void OnAttached(object entity) => _tracked.OnAttached(entity);
-
-    public void OnSaved()
-    {
-        _hiddenOfSave = null;
-        _tracked.ForgetSaved();
-    }
-
-    /// <summary>Some errors of a save occur only while its results are read, after the command seemed to succeed.</summary>
-    public void OnSaveFailed() => _hiddenOfSave?.HasFailedSave = true;
-
-    /// <summary>
-    /// Checks the tokens and locks the fence rows before the application obtains the underlying <c>DbTransaction</c>, with which it can read, write and
-    /// commit without EF Core.
-    /// </summary>
-    public async Task BeforeHandOutAsync()
-    {
-        if (GetCurrentTransaction() is not { Rejection: null } transaction || !transaction.CollectLocks() || FencedHandlers.Covers(Context))
-            return;
-
-        // Skip the rows that are already locked. The application might request the transaction again while a reader is open, when no statement can be sent.
-        transaction.Effect = SqlEffect.RawWrite;
-        var check = RowCheck.Lock(transaction, SqlEffect.RawQuery) with { IsSynchronous = true };
-        await _checker.CheckAsync(transaction.Locks.Where(held => !transaction.Holds(held)), check, CancellationToken.None).ConfigureAwait(false);
-        MarkHandedOut(transaction.Locks);
-        foreach (var held in transaction.Locks)
-            held.HasWritten = true;
-    }
-
-    /// <summary>Checks the tokens and locks the fence rows before EF Core commits a transaction.</summary>
-    /// <param name="isHandedOut">Whether the application has the underlying <c>DbTransaction</c>, with which it might have released the row locks.</param>
-    /// <param name="cancellationToken">The cancellation token of the commit.</param>
-    public async Task BeforeCommitAsync(bool isHandedOut, CancellationToken cancellationToken)
-    {
-        if (GetCurrentTransaction() is not { } transaction || !transaction.CollectLocks())
-            return;
-
-        if (isHandedOut)
-            _checker.Known.Clear();
-        await _checker.CheckAsync(transaction.Locks, CreateCommitCheck(transaction, transaction.Effect), cancellationToken).ConfigureAwait(false);
-        if (transaction.Effect.Writes())
-            Warnings.OnWriteChecked(transaction.Locks);
-    }
-
-    /// <summary>Locks the rows again, because the rollback releases the row locks that were acquired after the savepoint.</summary>
-    public Task AfterRollbackToSavepointAsync()
-    {
-        if (GetCurrentTransaction() is not { Rejection: null } transaction || transaction.ForgetHeld() is not [_, ..] held)
-            return Task.CompletedTask;
-
-        _checker.Known.Clear();
-        return _checker.CheckAsync(held, RowCheck.Lock(transaction, SqlEffect.Standalone), CancellationToken.None);
-    }
-
-    /// <summary>Call this after an EF Core transaction has committed or failed, while its connection is still open.</summary>
-    public Task AfterTransactionAsync(bool hasCommitted)
-    {
-        _transaction?.HasCommitted |= hasCommitted;
-        return _transaction?.RemoveIdleLimitAsync() ?? Task.CompletedTask;
-    }
-
     public void Reset()
     {
         _transaction?.End();
         _transaction = null;
         _hidden = null;
-        _hiddenOfSave = null;
-        opens.IsExpected = false;
-        _checker.Known.Clear();
+        _hiddenTransactionOfSave = null;
+        OpenTracker.ExpectsOpenByEF = false;
+        _checker.KnownRows.Clear();
         _tracked.Clear();
     }
 
@@ -271,6 +249,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         transaction.DependOn(locks);
     }
 
+    /// <summary>Returns the state of the context's transaction or <c>TransactionScope</c>, or null if it has neither. The state is created on demand.</summary>
     private GuardedTransaction? GetCurrentTransaction()
     {
         var identity = (object?)connection.CurrentTransaction ?? FindEnlistedScope();
@@ -280,7 +259,9 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
             _transaction = null;
         }
 
-        return identity is null ? null : _transaction ??= GuardedTransaction.Create(identity);
+        if (identity is not null)
+            _transaction ??= GuardedTransaction.Create(identity);
+        return _transaction;
     }
 
     private System.Transactions.Transaction? FindEnlistedScope()
@@ -295,21 +276,28 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         return enlistment.EnlistedTransaction ?? enlistment.CurrentAmbientTransaction;
     }
 
-    private List<HeldLock> FindUnrecorded() => HeldLock.FromCurrentFlow() is [_, ..] locks && !FencedHandlers.Covers(Context)
-        ? locks.FindAll(held => _checker.Known.GetState(held, transaction: null) == RowState.Unknown)
-        : [];
+    /// <summary>Returns the current locks whose tokens this context hasn't committed. A <c>[Fenced]</c> handler records its own tokens.</summary>
+    private List<HeldLock> FindUnrecorded()
+    {
+        var locks = HeldLock.FromCurrentFlow();
+        if (locks.Count == 0 || FencedHandlers.IsRunningInDatabaseOf(Context))
+            return [];
 
-    private void MarkHandedOut(IEnumerable<HeldLock> locks)
+        return locks.FindAll(held => _checker.KnownRows.GetState(held, transaction: null) == RowState.Unknown);
+    }
+
+    /// <summary>Assumes that the application reads and selects another schema, because it can now send commands that the fence doesn't see.</summary>
+    private void OnConnectionExposed(IEnumerable<HeldLock> locks)
     {
         foreach (var held in locks)
             held.HasRead = true;
-        _checker.WasHandedOut = true;
+        _checker.IsConnectionExposed = true;
         OnSchemaMayHaveChanged();
     }
 
     private void OnSchemaMayHaveChanged()
     {
-        _hasSessionChanged = true;
-        _checker.Known.Clear();
+        _mayHaveSessionSettings = true;
+        _checker.KnownRows.Clear();
     }
 }

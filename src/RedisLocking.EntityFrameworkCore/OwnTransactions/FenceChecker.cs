@@ -14,29 +14,38 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// <param name="warnings">The warnings of the context.</param>
 internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? idleLimit, FenceWarnings warnings)
 {
-    private bool _hasFoundObstacle;
+    private bool _hasSkippedCheck;
 
-    private enum Obstacle
+    /// <summary>Specifies why the fence table can't be used, so that a check is skipped.</summary>
+    private enum SkipReason
     {
         None,
+
+        /// <summary>The connection or its transaction can't commit any write.</summary>
         ReadOnly,
+
+        /// <summary>The database has no fence table, so no holder can have recorded a token in it. The request might be about to migrate it.</summary>
         MissingTable,
     }
 
     public FenceRows Rows => field ??= new FenceRows(connection);
 
-    public KnownRows Known { get; } = new(connection);
+    public KnownRows KnownRows { get; } = new(connection);
 
     public FenceWarnings Warnings => warnings;
 
     public TimeSpan? IdleLimit => idleLimit;
 
-    /// <summary>Whether the application has used the connection directly since it was opened, and might have read in another schema.</summary>
-    public bool WasHandedOut { get; set; }
+    /// <summary>
+    /// Gets or sets a value indicating whether the application has had direct access to the connection since it was opened, so that it might have read in
+    /// another schema.
+    /// </summary>
+    public bool IsConnectionExposed { get; set; }
 
-    /// <summary>Whether interceptors of the application can run between the check before a commit and that commit.</summary>
+    /// <summary>Gets a value indicating whether interceptors of the application can run between the check before a commit and that commit.</summary>
     public bool HasInterceptors { get; init; }
 
+    /// <summary>Brings the fence rows of the locks into the state that <paramref name="check"/> requires.</summary>
     /// <exception cref="LockLostException">A row has a newer token. If the check has a transaction, that transaction can commit nothing.</exception>
     public async Task<CheckResult> CheckAsync(IEnumerable<HeldLock> locks, RowCheck check, CancellationToken cancellationToken)
     {
@@ -58,29 +67,30 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         }
         catch (DbException failure) when (FenceRows.CannotWrite(failure))
         {
-            // If the application's command writes, it reports the same error.
-            return Skip(attempted, check, Obstacle.ReadOnly);
+            // If the application's command writes, it fails with the same error.
+            return Skip(attempted, check, SkipReason.ReadOnly);
         }
         catch (DbException failure)
         {
             FenceWarnings.OnStatementFailed(attempted.FirstOrDefault(), failure);
             throw;
         }
-        catch (InvalidOperationException failure) when (check.Effect != SqlEffect.Write && Rows.LacksTable(failure))
+        catch (InvalidOperationException failure) when (!check.RequiresTable && Rows.IsMissingTable(failure))
         {
-            return Skip(attempted, check, Obstacle.MissingTable);
+            return Skip(attempted, check, SkipReason.MissingTable);
         }
         catch (ArgumentException failure) when (transaction is not null && Rows.HasEndedUnnoticed(failure))
         {
+            // There is no transaction in which the rows could be locked, so only check the tokens.
             var withoutTransaction = RowCheck.Record(transaction: null, check.Effect) with { EndedTransaction = transaction.Transaction };
             return await CheckAsync(locks, withoutTransaction, cancellationToken).ConfigureAwait(false);
         }
         catch (LockLostException rejection) when (transaction is not null)
         {
-            // The application might catch the exception and commit anyway.
+            // Abort the transaction, because the application might catch the exception and commit anyway.
             check.Transaction!.Rejection = rejection;
             await check.Transaction.RemoveIdleLimitAsync().ConfigureAwait(false);
-            await Rows.DoomAsync(transaction).ConfigureAwait(false);
+            await Rows.AbortAsync(transaction).ConfigureAwait(false);
             throw;
         }
     }
@@ -89,73 +99,74 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         IEnumerable<HeldLock> locks, HashSet<HeldLock> attempted, SqlSession session, RowCheck check, CancellationToken cancellationToken)
     {
         var comparison = new TokenComparison(this, session, check);
-        while (SelectPending(locks, attempted, check) is [_, ..] pending)
+        while (SelectNextBatch(locks, attempted, check) is [_, ..] batch)
         {
-            attempted.UnionWith(pending);
-            var obstacle = await FindObstacleAsync(session, check, cancellationToken).ConfigureAwait(false);
-            if (obstacle != Obstacle.None)
-                return Skip(attempted, check, obstacle);
+            attempted.UnionWith(batch);
+            var reason = await FindSkipReasonAsync(session, check, cancellationToken).ConfigureAwait(false);
+            if (reason != SkipReason.None)
+                return Skip(attempted, check, reason);
 
-            await comparison.RunAsync(pending, cancellationToken).ConfigureAwait(false);
+            await comparison.RunAsync(batch, cancellationToken).ConfigureAwait(false);
         }
 
         return comparison.Result;
     }
 
-    // Sorting by name keeps two transactions with the same locks from deadlocking. Each batch has one lease per lock, starting with the newest,
-    // because that lease can become the successor of the older ones.
-    private List<HeldLock> SelectPending(IEnumerable<HeldLock> locks, HashSet<HeldLock> attempted, RowCheck check) =>
+    // Sorting by name keeps two transactions with the same locks from deadlocking. If there are multiple leases of one lock, a batch has only the newest,
+    // because recording it can make it the successor of the older ones, which then need no separate check.
+    private List<HeldLock> SelectNextBatch(IEnumerable<HeldLock> locks, HashSet<HeldLock> attempted, RowCheck check) =>
     [
-        .. locks.OrderBy(held => held.Claim.Name.Value, StringComparer.Ordinal).ThenByDescending(held => held.Claim.Token.Value)
+        .. locks
+            .OrderBy(held => held.Entry.Name.Value, StringComparer.Ordinal)
+            .ThenByDescending(held => held.Entry.Token.Value)
             .Select(held => Rows.GetLatestSuccessor(held))
-            .Where(held => !attempted.Contains(held) && check.Transaction?.HasReplaced(held) is not true)
-            .Where(held => Known.GetState(held, check.Transaction) < check.Required)
-            .DistinctBy(held => held.Claim.Name),
+            .Where(held => !attempted.Contains(held))
+            .Where(held => check.Transaction is null || !check.Transaction.HasLockedRowForNewerLease(held))
+            .Where(held => KnownRows.GetState(held, check.Transaction) < check.Required)
+            .DistinctBy(held => held.Entry.Name),
     ];
 
-    // On PostgreSQL, a failed statement aborts the application's transaction, so obstacles must be detected in advance.
-    private async Task<Obstacle> FindObstacleAsync(SqlSession session, RowCheck check, CancellationToken cancellationToken)
+    // On PostgreSQL, a failed statement aborts the application's transaction, so it must be known in advance whether the fence table can be used.
+    private async Task<SkipReason> FindSkipReasonAsync(SqlSession session, RowCheck check, CancellationToken cancellationToken)
     {
-        if (check.Transaction is not { IsUsable: false } transaction)
-            return Obstacle.None;
+        if (check.Transaction is not { CanUseFenceTable: false } transaction)
+            return SkipReason.None;
 
         if (transaction.IsHidden)
         {
-            // A hidden transaction may fail, because the command then runs without it.
-            transaction.IsUsable = true;
+            // It's harmless if a hidden transaction is aborted, because the command then runs without it.
+            transaction.CanUseFenceTable = true;
             if (Rows.Provider.BeginWithDefaults is { } begin)
                 session.PrependToNext(begin);
-            return Obstacle.None;
+            return SkipReason.None;
         }
 
-        // Before a commit, an earlier check would already have met the obstacle.
-        if (check.IsCommitNext && !_hasFoundObstacle)
-            return Obstacle.None;
+        // Save the round trip before a commit. If the table couldn't be used, the check before the first command would already have been skipped.
+        if (check.IsCommitNext && !_hasSkippedCheck)
+            return SkipReason.None;
 
-        var (isReadOnly, lacksTable, sessionId) = await Rows.FindObstaclesAsync(session, cancellationToken).ConfigureAwait(false);
-        transaction.IsUsable = !isReadOnly && !lacksTable;
-        transaction.Session = sessionId;
+        var (isReadOnly, lacksTable, sessionId) = await Rows.QueryTableAccessAsync(session, cancellationToken).ConfigureAwait(false);
+        transaction.CanUseFenceTable = !isReadOnly && !lacksTable;
+        transaction.SessionId = sessionId;
         if (isReadOnly)
-            return Obstacle.ReadOnly;
+            return SkipReason.ReadOnly;
 
-        // A write that EF Core has generated must fail without the table.
-        return lacksTable && check.Effect != SqlEffect.Write ? Obstacle.MissingTable : Obstacle.None;
+        return lacksTable && !check.RequiresTable ? SkipReason.MissingTable : SkipReason.None;
     }
 
-    // No holder can have recorded a token in a database without the table. The request might be about to migrate that database.
-    private CheckResult Skip(HashSet<HeldLock> locks, RowCheck check, Obstacle obstacle)
+    private CheckResult Skip(HashSet<HeldLock> locks, RowCheck check, SkipReason reason)
     {
-        _hasFoundObstacle = true;
+        _hasSkippedCheck = true;
         foreach (var held in locks)
         {
-            if (obstacle == Obstacle.MissingTable)
+            if (reason == SkipReason.MissingTable)
                 warnings.OnMissingTable(held, check.Effect);
-            else if (!check.Effect.Writes() && !Rows.GetClaim(held).IsRecorded)
+            else if (!check.Effect.Writes() && !Rows.GetLeaseState(held).IsRecorded)
                 held.HasUnprotectedRead = true;
 
-            // Later reads would meet the same obstacle. A commit still checks the row.
+            // Don't try again before each later read. A commit still checks the row.
             if (!check.LocksRows)
-                Known.SetState(held, RowState.Recorded, check.Transaction);
+                KnownRows.SetState(held, RowState.Recorded, check.Transaction);
         }
 
         return CheckResult.Skipped;

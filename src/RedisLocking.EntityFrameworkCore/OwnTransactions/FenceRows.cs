@@ -10,8 +10,13 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// <summary>Executes the statements on the fence table, using the open connection of a context.</summary>
 internal sealed class FenceRows(IRelationalConnection connection)
 {
+    /// <summary>The SQLSTATE of a write in a read-only transaction.</summary>
     public const string ReadOnlyTransaction = "25006";
 
+    private const string PostgreSqlFailedTransaction = "25P02";
+    private const string SqlServerReadOnlyDatabase = "3906";
+    private const int MySqlOptionPreventsStatement = 1290;
+    private const int MySqlReadOnlyMode = 1836;
     private const int MaxRecordAttempts = 3;
 
     private readonly LockingTables _tables = LockingTables.Get(connection.Context);
@@ -28,30 +33,32 @@ internal sealed class FenceRows(IRelationalConnection connection)
     /// Returns whether an error means that nothing can be committed anyway: on a read replica, in a read-only transaction, or in a failed transaction.
     /// </summary>
     public static bool CannotWrite(DbException failure) =>
-        failure.SqlState is ReadOnlyTransaction or "25P02" || failure.Data["Server Error Code"] is 1290 or 1836 || failure.Data["HelpLink.EvtID"] is "3906"
+        failure.SqlState is ReadOnlyTransaction or PostgreSqlFailedTransaction
+        || failure.Data[DriverErrors.MySqlNumberKey] is MySqlOptionPreventsStatement or MySqlReadOnlyMode
+        || failure.Data[DriverErrors.SqlServerNumberKey] is SqlServerReadOnlyDatabase
         || failure.Message.Contains("readonly database", StringComparison.Ordinal);
 
-    public bool LacksTable(InvalidOperationException failure) => _tables.IsMissingTable(failure);
+    public bool IsMissingTable(InvalidOperationException failure) => _tables.IsMissingTable(failure);
 
     /// <summary>Returns whether an error means that a statement of the application has committed implicitly, as a schema change does on MySQL.</summary>
     public bool HasEndedUnnoticed(ArgumentException failure) => failure.InnerException is DbException cause && Database.IsOutsideOfTransaction(cause);
 
-    public LeaseFenceState GetClaim(HeldLock held) => LeaseFenceState.GetOrCreate(held.Lease, Connection, Table);
+    public LeaseFenceState GetLeaseState(HeldLock held) => LeaseFenceState.GetOrCreate(held.Lease, Connection, Table);
 
     /// <summary>
     /// Returns the most recent successor of a lease, whose token is checked instead of the lease's own. Returns the lease itself if it has no successor.
     /// </summary>
     public HeldLock GetLatestSuccessor(HeldLock held) =>
-        held.HasSuccessor && GetClaim(held).Successor is { } successor ? GetLatestSuccessor(HeldLock.From(successor)) : held;
+        held.HasSuccessor && GetLeaseState(held).Successor is { } successor ? GetLatestSuccessor(HeldLock.From(successor)) : held;
 
     /// <summary>
-    /// Whether another transaction of the lease has written the row. That transaction blocks the next holder. A check of the row on
-    /// this connection would wait for it too, and so deadlock the request.
+    /// Determines whether another transaction of the lease has written the row. That transaction blocks the next holder. Locking the row on this connection
+    /// would wait for it too, and so deadlock the request.
     /// </summary>
-    public bool IsWrittenByOther(HeldLock held) => GetClaim(held).GetOtherHolders(Connection).Any(holder => holder.IsExclusive);
+    public bool IsWrittenByOther(HeldLock held) => GetLeaseState(held).GetOtherHolders(Connection).Any(holder => holder.IsExclusive);
 
-    /// <summary>Whether a transaction of the lease on another connection has locked the row in any mode.</summary>
-    public bool IsLockedByOther(HeldLock held) => GetClaim(held).GetOtherHolders(Connection).Any();
+    /// <summary>Determines whether a transaction of the lease on another connection has locked the row in any mode.</summary>
+    public bool IsLockedByOther(HeldLock held) => GetLeaseState(held).GetOtherHolders(Connection).Any();
 
     /// <summary>Returns the locks for which the database server confirms <see cref="IsWrittenByOther"/>.</summary>
     /// <exception cref="LockLostException">The database server has terminated the other transaction.</exception>
@@ -60,7 +67,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
         List<HeldLock> found = [];
         foreach (var held in locks.Where(IsWrittenByOther))
         {
-            var holders = await GetClaim(held).ConfirmOtherHoldersAsync(session, Table, held.Claim.Name, cancellationToken).ConfigureAwait(false);
+            var holders = await GetLeaseState(held).ConfirmOtherHoldersAsync(session, Table, held.Entry.Name, cancellationToken).ConfigureAwait(false);
             if (holders.Exists(holder => holder.IsExclusive))
                 found.Add(held);
         }
@@ -86,11 +93,11 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
     public SqlEffect GetEffect(string sql) => RawSql.GetEffect(sql, Database);
 
-    public LockLostException CreateRejection(HeldLock held) => held.Claim.CreateRejection(Table);
+    public LockLostException CreateRejection(HeldLock held) => held.Entry.CreateRejection(Table);
 
-    /// <summary>Whether the row has a newer token. The query waits for no transaction.</summary>
-    public async Task<bool> HasNewerTokenAsync(SqlSession session, HeldLock held, CancellationToken cancellationToken) =>
-        (await FindMissingAsync(session, Database.FindLaterRow, [held], cancellationToken).ConfigureAwait(false)).Count == 0;
+    /// <summary>Determines whether the row has a newer token. The query doesn't wait for other transactions.</summary>
+    public Task<bool> HasNewerTokenAsync(SqlSession session, HeldLock held, CancellationToken cancellationToken) =>
+        HasResultAsync(session, Database.FindNewerRow, held, cancellationToken);
 
     /// <summary>Brings the rows that already have their lease's token into the given state, and returns the locks of the other rows.</summary>
     public Task<List<HeldLock>> FindMismatchedAsync(SqlSession session, List<HeldLock> locks, RowState state, CancellationToken cancellationToken)
@@ -98,8 +105,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
         var statements = state switch
         {
             RowState.Updated => Database.TouchRow,
-            RowState.Locked => Database.ShareRow,
-            _ => SqlDatabase.FindClaim,
+            RowState.Locked => Database.LockMatchingRow,
+            _ => SqlDatabase.FindMatchingRow,
         };
         return FindMissingAsync(session, statements, locks, cancellationToken);
     }
@@ -112,39 +119,50 @@ internal sealed class FenceRows(IRelationalConnection connection)
         if (session is not FencedTransaction transaction)
             return await RecordWithAutocommitAsync(session, locks, cancellationToken).ConfigureAwait(false);
 
-        var rejected = await _tables.Fence.FindRejectedAsync(transaction, [.. locks.Select(held => held.Claim)], cancellationToken).ConfigureAwait(false);
-        return locks.Find(held => held.Claim == rejected);
+        FenceEntry[] entries = [.. locks.Select(held => held.Entry)];
+        var rejected = await _tables.Fence.FindRejectedAsync(transaction, entries, cancellationToken).ConfigureAwait(false);
+        return locks.Find(held => held.Entry == rejected);
     }
 
     public async Task<IAsyncDisposable> LimitIdleTimeAsync(FencedTransaction session, TimeSpan limit, CancellationToken cancellationToken)
     {
-        var set = new IdleLimit(Connection, session.Transaction);
-        await set.SetAsync(session, Table, limit, cancellationToken).ConfigureAwait(false);
-        return set;
+        var idleLimit = new IdleLimit(Connection, session.Transaction);
+        await idleLimit.SetAsync(session, Table, limit, cancellationToken).ConfigureAwait(false);
+        return idleLimit;
     }
 
-    /// <summary>Whether the server still has a transaction. Only for a provider with <see cref="DatabaseProvider.EndsTransactionsUnnoticed"/>.</summary>
-    public async Task<bool> IsInTransactionAsync(SqlSession session, CancellationToken cancellationToken)
+    /// <summary>Determines whether a transaction is still open. The database is queried only if the driver can't detect the end of a transaction.</summary>
+    /// <param name="session">The session of the transaction, or null if the driver knows that the transaction has completed.</param>
+    /// <param name="cancellationToken">Cancels the query.</param>
+    public async Task<bool> IsInTransactionAsync(SqlSession? session, CancellationToken cancellationToken)
     {
+        if (session is null)
+            return false;
+        if (!Provider.EndsTransactionsUnnoticed)
+            return true;
+
         try
         {
             await session.ExecuteAsync(Provider.Probe!, [], cancellationToken).ConfigureAwait(false);
             return true;
         }
-        catch (DbException failure) when (Table.Database!.IsOutsideOfTransaction(failure))
+        catch (DbException failure) when (Database.IsOutsideOfTransaction(failure))
         {
             return false;
         }
     }
 
     /// <summary>Detects the conditions in which a statement on the fence table would abort the whole transaction.</summary>
-    public async Task<(bool IsReadOnly, bool LacksTable, object? Session)> FindObstaclesAsync(SqlSession session, CancellationToken cancellationToken) =>
-        Provider.FindObstacles is { } query
-            && await session.FindAsync(Table.Fill(query), [], cancellationToken).ConfigureAwait(false) is [bool isReadOnly, bool lacksTable, var id]
-            ? (isReadOnly, lacksTable, id)
-            : default;
+    public async Task<(bool IsReadOnly, bool LacksTable, object? SessionId)> QueryTableAccessAsync(SqlSession session, CancellationToken cancellationToken)
+    {
+        if (Provider.TableAccessQuery is not { } query)
+            return default;
 
-    public Task DoomAsync(FencedTransaction session) => session.DoomAsync(Table.Dialect);
+        var row = await session.FindAsync(Table.Fill(query), [], cancellationToken).ConfigureAwait(false);
+        return row is [bool isReadOnly, bool lacksTable, var sessionId] ? (isReadOnly, lacksTable, sessionId) : default;
+    }
+
+    public Task AbortAsync(FencedTransaction session) => session.AbortAsync(Table.Dialect);
 
     public Task MakeReadOnlyAsync(SqlSession session, CancellationToken cancellationToken) =>
         session.ExecuteAsync(Provider.MakeReadOnly!, [], cancellationToken);
@@ -180,21 +198,31 @@ internal sealed class FenceRows(IRelationalConnection connection)
     // was never recorded hasn't read anything, so it can't have seen stale data and needs no check.
     private async Task LinkPreviousLeasesAsync(HeldLock held, SqlSession session, CancellationToken cancellationToken)
     {
-        foreach (var ended in held.PreviousLeases.Where(ended => GetLatestSuccessor(ended) == ended))
+        foreach (var previous in held.PreviousLeases.Where(previous => GetLatestSuccessor(previous) == previous))
         {
-            if (!ended.WasRecorded || await FindMissingAsync(session, Database.ShareLaterRow, [ended], cancellationToken).ConfigureAwait(false) is [_])
-                GetClaim(ended).Successor = held.Lease;
+            var isSuperseded = false;
+            if (previous.WasRecorded)
+                isSuperseded = await HasResultAsync(session, Database.LockNewerRow, previous, cancellationToken).ConfigureAwait(false);
+            if (!isSuperseded)
+                GetLeaseState(previous).Successor = held.Lease;
         }
     }
 
+    private async Task<bool> HasResultAsync(SqlSession session, string query, HeldLock held, CancellationToken cancellationToken)
+    {
+        var missing = await FindMissingAsync(session, query, [held], cancellationToken).ConfigureAwait(false);
+        return missing.Count == 0;
+    }
+
+    /// <summary>Runs the statements for each lock, and returns the locks for which they returned no row.</summary>
     private async Task<List<HeldLock>> FindMissingAsync(SqlSession session, string statements, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         if (locks.Count == 0)
             return [];
 
-        FenceClaim[] claims = [.. locks.Select(held => held.Claim)];
-        var missing = await Table.UseAsync(session, () => Database.FindMissingAsync(session, statements, Table, claims, cancellationToken), cancellationToken)
+        FenceEntry[] entries = [.. locks.Select(held => held.Entry)];
+        var missing = await Table.UseAsync(session, () => Database.FindMissingAsync(session, statements, Table, entries, cancellationToken), cancellationToken)
             .ConfigureAwait(false);
-        return locks.FindAll(held => missing.Contains(held.Claim));
+        return locks.FindAll(held => missing.Contains(held.Entry));
     }
 }

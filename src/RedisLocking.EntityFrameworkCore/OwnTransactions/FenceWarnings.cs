@@ -4,12 +4,25 @@ using Microsoft.EntityFrameworkCore;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
+using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 /// <summary>Logs every warning about a request that uses a context outside of the fence's guarantee, once for each endpoint or message type.</summary>
 internal sealed class FenceWarnings(DbContext context)
 {
+    // SQLSTATE values.
+    private const string InsufficientPrivilege = "42501";
+    private const string UntranslatableCharacter = "22P05";
+    private const string SerializationFailure = "40001";
+    private const string LockNotAvailable = "55P03";
+    private const string QueryCanceled = "57014";
+
+    // Error numbers.
+    private const int MySqlTableAccessDenied = 1142;
+    private const int MySqlColumnAccessDenied = 1143;
+    private const string SqlServerPermissionDenied = "229";
+
     private static readonly ConditionalWeakTable<ILockLease, object> FirstSnapshots = [];
 
     private string ContextName => context.GetType().Name;
@@ -37,18 +50,19 @@ internal sealed class FenceWarnings(DbContext context)
         committed?.Request.WarnOnce(FencingLog.SecondCommit, ContextName);
     }
 
-    /// <summary>Call this before a read that isn't fenced. A read outside of a snapshot is treated as a separate snapshot.</summary>
+    /// <summary>Reports a second read under a read lock, unless both reads use one snapshot. A paused writer could commit between them.</summary>
     public void BeforeUnfencedRead(GuardedTransaction? transaction)
     {
         if (RunningRequest.Find(static request => request is { Lease: not null, Policy.Mode: LockMode.Read }) is not { Lease: { } lease } reader)
             return;
 
         var snapshot = transaction is { IsOpen: true, HasRepeatableReads: true } ? transaction.Identity : new object();
-        if (!FirstSnapshots.GetOrAdd(lease, snapshot).Equals(snapshot))
+        var firstSnapshot = FirstSnapshots.GetOrAdd(lease, snapshot);
+        if (!firstSnapshot.Equals(snapshot))
             reader.WarnOnce(FencingLog.SecondRead, ContextName);
     }
 
-    /// <summary>Call this when a write has passed its check.</summary>
+    /// <summary>Reports a write that has passed its check, but might depend on a read from before the token was recorded.</summary>
     public void OnWriteChecked(IEnumerable<HeldLock> locks) =>
         locks.FirstOrDefault(held => held.HasUnprotectedRead)?.Request.WarnOnce(FencingLog.ReadUnclaimed, ContextName);
 
@@ -76,20 +90,30 @@ internal sealed class FenceWarnings(DbContext context)
             held.Request.WarnOnce(FencingLog.NoFenceTable, ContextName);
     }
 
-    // The numbers are MySQL and SQL Server error codes. PostgreSQL reports the ordinary conflicts of SERIALIZABLE from the file predicate.c.
-    private static string? FindRemedy(DbException failure) => (failure.SqlState, failure.Data["Server Error Code"] ?? failure.Data["HelpLink.EvtID"]) switch
+    private static string? FindRemedy(DbException failure) => failure switch
     {
-        ("42501", _) or (_, 1142 or 1143 or "229") => "The context needs the permission to write that table, even for a request that only reads",
-        ("22P05", _) => "The database encoding lacks a character of the lock name. Add |hash to the placeholder that contains it",
-        ("40001", _) when failure.Data["File"] is not (null or "predicate.c") =>
+        _ when IsPermissionDenied(failure) => "The context needs the permission to write that table, even for a request that only reads",
+        { SqlState: UntranslatableCharacter } => "The database encoding lacks a character of the lock name. Add |hash to the placeholder that contains it",
+        _ when IsConcurrentUpdate(failure) =>
             "At REPEATABLE READ and above, this happens if another holder has used the lock since the transaction's first read. Retry the request",
         _ when IsTimeout(failure) =>
             "It probably waited for the transaction of a previous holder. Set IdleLimit to terminate such transactions. On SQLite, it waits for any writer",
         _ => null,
     };
 
+    private static bool IsPermissionDenied(DbException failure) =>
+        failure.SqlState is InsufficientPrivilege
+        || failure.Data[DriverErrors.MySqlNumberKey] is MySqlTableAccessDenied or MySqlColumnAccessDenied
+        || failure.Data[DriverErrors.SqlServerNumberKey] is SqlServerPermissionDenied;
+
+    // PostgreSQL reports the source file of each error. The ordinary conflicts of SERIALIZABLE, which the fence doesn't cause, come from predicate.c.
+    private static bool IsConcurrentUpdate(DbException failure) =>
+        failure.SqlState is SerializationFailure && failure.Data["File"] is not (null or "predicate.c");
+
     // The drivers have no common error code for a timeout.
     private static bool IsTimeout(DbException failure) =>
-        failure.InnerException is TimeoutException || failure.SqlState is "55P03" or "57014"
-        || failure.Message.Contains("timeout", StringComparison.OrdinalIgnoreCase) || failure.Message.Contains("is locked", StringComparison.Ordinal);
+        failure.InnerException is TimeoutException
+        || failure.SqlState is LockNotAvailable or QueryCanceled
+        || failure.Message.Contains("timeout", StringComparison.OrdinalIgnoreCase)
+        || failure.Message.Contains("is locked", StringComparison.Ordinal);
 }

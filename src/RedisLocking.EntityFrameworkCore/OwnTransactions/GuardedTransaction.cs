@@ -17,7 +17,7 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// </param>
 internal sealed class GuardedTransaction(object identity)
 {
-    private readonly HashSet<HeldLock> _held = [];
+    private readonly HashSet<HeldLock> _lockedRows = [];
     private volatile bool _hasEnded;
 
     public object Identity => identity;
@@ -25,12 +25,13 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>Gets the underlying transaction, or null in a <c>TransactionScope</c>.</summary>
     public DbTransaction? Local { get; } = identity as DbTransaction ?? (identity as IDbContextTransaction)?.GetDbTransaction();
 
+    /// <summary>Gets the locks whose tokens must pass the check before the transaction can commit.</summary>
     public HashSet<HeldLock> Locks { get; } = [];
 
     /// <summary>Gets the locks of all requests that have started inside the transaction. These requests can run in parallel.</summary>
     public ConcurrentQueue<HeldLock> InnerLocks { get; } = new();
 
-    /// <summary>The reason why the transaction can commit nothing.</summary>
+    /// <summary>Gets or sets the exception with which a check has rejected the transaction. If it's set, the transaction can commit nothing.</summary>
     public LockLostException? Rejection { get; set; }
 
     /// <summary>Gets whether this is the library-managed transaction around a single command, which isn't registered with EF Core.</summary>
@@ -39,20 +40,20 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>Gets or sets whether the transaction has sent a command at an isolation level that creates a snapshot for all later reads.</summary>
     public bool HasSnapshot { get; set; }
 
-    /// <summary>Whether it's the hidden transaction of a save that has failed, so that its commit has stored nothing.</summary>
+    /// <summary>Gets or sets whether this is the hidden transaction of a save that has failed, so that its commit has stored nothing.</summary>
     public bool HasFailedSave { get; set; }
 
     /// <summary>Gets or sets whether the transaction is known to be able to use the fence table.</summary>
-    public bool IsUsable { get; set; }
+    public bool CanUseFenceTable { get; set; }
 
     /// <summary>Gets or sets the ID of the transaction's database session, or null if the database hasn't reported it.</summary>
-    public object? Session { get; set; }
+    public object? SessionId { get; set; }
 
     /// <summary>
-    /// Gets or sets the effect of the commit. It's <see cref="SqlEffect.Write"/> after EF Core has written, and <see cref="SqlEffect.RawWrite"/> if other
-    /// code might have written.
+    /// Gets the effect of the commit. It's <see cref="SqlEffect.Write"/> after EF Core has written, <see cref="SqlEffect.RawWrite"/> if only other code might
+    /// have written, and <see cref="SqlEffect.Read"/> otherwise.
     /// </summary>
-    public SqlEffect Effect { get; set => field = field == SqlEffect.Write ? field : value; } = SqlEffect.Read;
+    public SqlEffect Effect { get; private set; } = SqlEffect.Read;
 
     /// <summary>Gets or sets whether the transaction is known to have committed. It remains false if the application commits through the driver.</summary>
     public bool HasCommitted { get; set; }
@@ -60,10 +61,11 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>Gets or sets an object that removes the idle limit from the connection when it's disposed.</summary>
     public IAsyncDisposable? IdleLimit { get; set; }
 
-    public bool IsOpen =>
-        Local is null ? ScopeTransaction.GetStatus((Transaction)identity) == TransactionStatus.Active : !_hasEnded && LocalTransaction.Find(Local) is not null;
+    public bool IsOpen => Local is null
+        ? ScopeTransaction.GetStatus((Transaction)identity) == TransactionStatus.Active
+        : !_hasEnded && LocalTransaction.Find(Local) is not null;
 
-    /// <summary>Read this only while the transaction is open. Otherwise, SqlClient throws on the next rollback.</summary>
+    /// <summary>Gets the isolation level. Read it only while the transaction is open, because SqlClient otherwise throws on the next rollback.</summary>
     public IsolationLevel IsolationLevel => Local?.IsolationLevel ?? ((Transaction)identity).IsolationLevel switch
     {
         System.Transactions.IsolationLevel.RepeatableRead => IsolationLevel.RepeatableRead,
@@ -72,7 +74,7 @@ internal sealed class GuardedTransaction(object identity)
         _ => IsolationLevel.ReadCommitted,
     };
 
-    /// <inheritdoc cref="IsolationLevel"/>
+    /// <summary>Gets whether the level is at least <c>REPEATABLE READ</c>. Read it only while the transaction is open.</summary>
     public bool HasRepeatableReads => IsolationLevel >= IsolationLevel.RepeatableRead;
 
     public static GuardedTransaction Create(object identity)
@@ -97,49 +99,52 @@ internal sealed class GuardedTransaction(object identity)
         }
     }
 
-    /// <summary>Whether both objects represent one database transaction, which multiple contexts can share.</summary>
-    public bool IsSameAs(GuardedTransaction other) => Local is null ? identity.Equals(other.Identity) : Local == other.Local;
-
-    /// <summary>Adds the locks of inner requests whose tokens any context has recorded, and returns whether the commit depends on any lock.</summary>
-    public bool CollectLocks()
+    /// <summary>Updates <see cref="Effect"/> for a command that might write.</summary>
+    public void OnWrite(SqlEffect effect)
     {
-        DependOn(InnerLocks.Where(held => held.WasRecorded));
-        return Locks.Count > 0;
+        if (Effect != SqlEffect.Write)
+            Effect = effect;
     }
 
-    public bool Holds(HeldLock held)
+    /// <summary>Determines whether both objects represent one database transaction, which multiple contexts can share.</summary>
+    public bool IsSameAs(GuardedTransaction other) => Local is null ? identity.Equals(other.Identity) : Local == other.Local;
+
+    /// <summary>Makes the commit depend on each of the <see cref="InnerLocks"/> whose token any context has recorded.</summary>
+    public void DependOnRecordedInnerLocks() => DependOn(InnerLocks.Where(held => held.WasRecorded));
+
+    public bool HasLockedRow(HeldLock held)
     {
-        lock (_held)
-            return _held.Contains(held);
+        lock (_lockedRows)
+            return _lockedRows.Contains(held);
     }
 
     /// <summary>
     /// Returns whether the transaction has locked the row for this lease and for a newer lease of the same lock. No other holder can have committed between
     /// the two.
     /// </summary>
-    public bool HasReplaced(HeldLock held)
+    public bool HasLockedRowForNewerLease(HeldLock held)
     {
-        lock (_held)
-            return _held.Contains(held) && _held.Any(later => later.Claim.Name == held.Claim.Name && later.Claim.Token > held.Claim.Token);
+        lock (_lockedRows)
+            return _lockedRows.Contains(held) && _lockedRows.Any(later => later.Entry.Name == held.Entry.Name && later.Entry.Token > held.Entry.Token);
     }
 
     /// <summary>Creates the record through which other transactions of the same lease detect that this one has locked the row.</summary>
     public RowHolder CreateRowHolder(HeldLock held, DbConnection connection, bool isExclusive) =>
-        new(connection, () => IsOpen && Holds(held), isExclusive, IsAutomatic: true, Session);
+        new(connection, () => IsOpen && HasLockedRow(held), isExclusive, IsAutomatic: true, SessionId);
 
-    public void MarkHeld(HeldLock held)
+    public void MarkRowLocked(HeldLock held)
     {
-        lock (_held)
-            _held.Add(held);
+        lock (_lockedRows)
+            _lockedRows.Add(held);
     }
 
-    /// <summary>Call this when the database might have released the row locks. Returns the locks whose rows were locked.</summary>
-    public List<HeldLock> ForgetHeld()
+    /// <summary>Marks all rows as unlocked, because the database might have released them. Returns the locks whose rows were locked.</summary>
+    public List<HeldLock> ForgetRowLocks()
     {
-        lock (_held)
+        lock (_lockedRows)
         {
-            List<HeldLock> forgotten = [.. _held];
-            _held.Clear();
+            List<HeldLock> forgotten = [.. _lockedRows];
+            _lockedRows.Clear();
             return forgotten;
         }
     }
@@ -151,12 +156,12 @@ internal sealed class GuardedTransaction(object identity)
     }
 
     /// <summary>
-    /// Call this when the context has left the transaction. A <c>TransactionScope</c> can remain active, around a nested scope or after the context is
-    /// disposed.
+    /// Marks a local transaction as completed after the context has left it. This doesn't affect a <c>TransactionScope</c>, which can remain active around
+    /// a nested scope or after the context is disposed.
     /// </summary>
     public void End() => _hasEnded = true;
 
-    /// <summary>Returns null if the driver knows that the transaction has completed.</summary>
+    /// <summary>Returns a session that runs statements in the transaction, or null if the driver knows that the transaction has completed.</summary>
     public FencedTransaction? FindSession(DbConnection connection) =>
-        Local is null ? ScopeTransaction.Joined(connection, (Transaction)identity) : LocalTransaction.Find(Local);
+        Local is null ? ScopeTransaction.FromEnlisted(connection, (Transaction)identity) : LocalTransaction.Find(Local);
 }

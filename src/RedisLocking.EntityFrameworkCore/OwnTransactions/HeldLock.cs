@@ -19,21 +19,23 @@ internal sealed class HeldLock
     {
         Lease = lease;
         Request = request;
-        Claim = FenceClaim.FromSingle(lease);
+        Entry = FenceEntry.FromSingle(lease);
         _createdAt = Now;
     }
 
     public ILockLease Lease { get; }
 
-    /// <summary>The first request that has worked under the lease.</summary>
+    /// <summary>Gets the first request that has worked under the lease.</summary>
     public RunningRequest Request { get; }
 
-    public FenceClaim Claim { get; }
+    /// <summary>Gets the values that the lease records in its fence row.</summary>
+    public FenceEntry Entry { get; }
 
-    /// <summary>Whether a context has recorded the token in any database.</summary>
-    public bool WasRecorded => LeaseFenceState.GetAll(Lease).Any(static claim => claim.IsRecorded);
+    /// <summary>Gets whether a context has recorded the token in any database.</summary>
+    public bool WasRecorded => LeaseFenceState.GetAll(Lease).Any(static state => state.IsRecorded);
 
-    public bool HasSuccessor => LeaseFenceState.GetAll(Lease).Any(static claim => claim.Successor is not null);
+    /// <summary>Gets whether the lease has a <see cref="LeaseFenceState.Successor"/> in any database.</summary>
+    public bool HasSuccessor => LeaseFenceState.GetAll(Lease).Any(static state => state.Successor is not null);
 
     /// <summary>
     /// Gets or sets the previous leases of this lock whose requests completed in the same scope before their changes were committed. This lease's token must
@@ -41,42 +43,47 @@ internal sealed class HeldLock
     /// </summary>
     public IReadOnlyList<HeldLock> PreviousLeases { get; set; } = [];
 
-    /// <summary>Whether a transaction or unsaved changes depend on the lease after its request.</summary>
-    public bool IsNeededLater { get; set; }
+    /// <summary>Gets or sets whether a transaction or unsaved changes still depend on the lease after its request has completed.</summary>
+    public bool IsNeededAfterRequest { get; set; }
 
     /// <summary>
     /// Gets whether the lease's request has completed normally, and only a command that one of its tasks had already started still refers to the lease.
     /// </summary>
-    public bool IsOutlived => Request.HasEnded && !IsNeededLater && !Lease.Lost.IsCancellationRequested && !FromCurrentFlow().Contains(this);
+    public bool IsAbandonedByRequest => Request.HasEnded && !IsNeededAfterRequest && !Lease.Lost.IsCancellationRequested && !FromCurrentFlow().Contains(this);
 
     /// <summary>
     /// Gets whether the lease is lost and so old that the cleanup might have removed a newer holder's row. A missing row then proves nothing.
     /// </summary>
-    public bool MayOutliveRows => Lease.Lost.IsCancellationRequested && Now - _createdAt > FenceAge.Min / 2;
+    public bool MayPredateCleanup => Lease.Lost.IsCancellationRequested && Now - _createdAt > FenceAge.Min / 2;
 
+    /// <summary>Gets or sets whether the request might have read from a database under the lease.</summary>
     public bool HasRead { get; set; }
 
-    /// <summary>Whether a write has passed its check, or the application has obtained a transaction in which it can write without EF Core.</summary>
+    /// <summary>Gets or sets whether a write has passed its check, or the application has obtained a transaction that can write without EF Core.</summary>
     public bool HasWritten { get; set; }
 
-    /// <summary>Whether any context or <see cref="SqlFence"/> might have committed a write under the lease.</summary>
-    public bool MayHaveCommitted => HasWritten || LeaseFenceState.GetAll(Lease).Any(static claim => claim.HasGuarded);
+    /// <summary>Gets whether any context or <see cref="SqlFence"/> might have committed a write under the lease.</summary>
+    public bool MayHaveCommitted => HasWritten || LeaseFenceState.GetAll(Lease).Any(static state => state.HasGuarded);
 
     /// <summary>Gets or sets whether the handler has read while a previous holder could still commit.</summary>
     public bool HasUnprotectedRead { get; set; }
 
-    /// <summary>The latest transaction that has recorded the token. Its rollback undoes that.</summary>
+    /// <summary>Gets or sets the transaction in which the token was last recorded, or null if that statement autocommitted.</summary>
     public GuardedTransaction? RecordedIn { get; set; }
 
-    /// <summary>The latest transaction that has written.</summary>
+    /// <summary>Gets or sets the most recent transaction that has written under the lease.</summary>
     public GuardedTransaction? WrittenIn { get; set; }
 
     private DateTimeOffset Now => (Request.Transactions?.Time ?? TimeProvider.System).GetUtcNow();
 
     /// <summary>Returns the exclusive locks of a request. Read locks and semaphore permits can't be fenced.</summary>
-    public static IEnumerable<HeldLock> From(RunningRequest request) => request is { Lease: { } lease, Policy: { } policy } && policy.CanGuard()
-        ? lease.Flatten().Select(single => ByLease.GetOrAdd(single, static (single, request) => new HeldLock(single, request), request))
-        : [];
+    public static IEnumerable<HeldLock> From(RunningRequest request)
+    {
+        if (request is not { Lease: { } lease, Policy: { } policy } || !policy.CanGuard())
+            return [];
+
+        return lease.Flatten().Select(single => ByLease.GetOrAdd(single, static (single, request) => new HeldLock(single, request), request));
+    }
 
     /// <summary>Returns the instance for a lease that a request has already worked under.</summary>
     public static HeldLock From(ILockLease single) => ByLease.TryGetValue(single, out var held) ? held : throw new UnreachableException();

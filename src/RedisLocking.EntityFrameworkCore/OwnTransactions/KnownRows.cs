@@ -14,20 +14,23 @@ internal sealed class KnownRows(IRelationalConnection connection)
     public RowState GetState(HeldLock held, GuardedTransaction? transaction)
     {
         ClearIfDatabaseChanged();
-        var isKnown = _rows.TryGetValue(held, out var row) && (row.Transaction is null || row.Transaction == transaction);
-        return isKnown ? row.State : RowState.Unknown;
+        if (!_rows.TryGetValue(held, out var row))
+            return RowState.Unknown;
+
+        var isValid = row.Transaction is null || row.Transaction == transaction;
+        return isValid ? row.State : RowState.Unknown;
     }
 
     public void SetState(HeldLock held, RowState state, GuardedTransaction? transaction)
     {
-        // Otherwise, a long-lived context would retain every lease that it has worked under.
+        // Remove the leases of completed requests, so that a long-lived context doesn't retain every lease that it has worked under.
         foreach (var completed in _rows.Keys.Where(other => other.Request.HasEnded && other != held).ToList())
             _rows.Remove(completed);
 
         _rows[held] = (state, transaction);
     }
 
-    /// <summary>Call this when the context might have switched to another schema, or its transaction might have lost its row locks.</summary>
+    /// <summary>Clears the cache, because the context might have switched to another schema, or its transaction might have lost its row locks.</summary>
     public void Clear() => _rows.Clear();
 
     // An application can switch a context to the database of another tenant, through EF Core or through the driver.

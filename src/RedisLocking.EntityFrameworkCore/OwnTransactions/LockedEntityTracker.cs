@@ -15,7 +15,7 @@ internal sealed class LockedEntityTracker(DbContext context)
     private HashSet<object>? _loadedBefore;
     private HashSet<object>? _attachedAfterRead;
     private bool _hasReadWithoutLock;
-    private Outlived? _outlived;
+    private CompletedRequest? _completed;
 
     public bool HasUnsaved => _unsaved.Count > 0;
 
@@ -23,7 +23,7 @@ internal sealed class LockedEntityTracker(DbContext context)
     public IEnumerable<HeldLock> GetLocksOfUnsavedChanges()
     {
         ForgetSaved();
-        return [.. _unsaved.Select(left => left.Lock)];
+        return [.. _unsaved.Select(changes => changes.Lock)];
     }
 
     /// <summary>
@@ -37,7 +37,7 @@ internal sealed class LockedEntityTracker(DbContext context)
 
         // Enumerate the change tracker again, because a cached entry would retain its state after ChangeTracker.Clear.
         var unsaved = TrackedEntities.ToEntitySet(GetEntriesWithoutDetection().Where(TrackedEntities.IsUnsaved));
-        _unsaved.RemoveAll(left => !left.Entities.Overlaps(unsaved));
+        _unsaved.RemoveAll(changes => !changes.Entities.Overlaps(unsaved));
     }
 
     public void Clear()
@@ -46,10 +46,11 @@ internal sealed class LockedEntityTracker(DbContext context)
         _loadedBefore = null;
         _attachedAfterRead = null;
         _hasReadWithoutLock = false;
-        _outlived = null;
+        _completed = null;
     }
 
-    /// <summary>Call this before each command. If it saves changes that a completed request has left without a lock, returns that request.</summary>
+    /// <summary>Tracks which entities were loaded before the lock. Call this before each command.</summary>
+    /// <returns>The request that was passed to <see cref="WatchForLateSave"/> if the command is such a save; otherwise, null.</returns>
     public RunningRequest? OnCommand(IReadOnlyList<HeldLock> locks, CommandSource source)
     {
         if (locks.Count == 0)
@@ -66,13 +67,17 @@ internal sealed class LockedEntityTracker(DbContext context)
 
         _attachedAfterRead = null;
 
-        // A save under a new lock belongs to a later request. A save under the surrounding locks doesn't.
-        if (_outlived is { } outlived && !locks.All(outlived.Around.Contains))
-            _outlived = null;
-        return source == CommandSource.SaveChanges ? Interlocked.Exchange(ref _outlived, null)?.Request : null;
+        // A command under a new lock belongs to a later request. A command under the enclosing locks doesn't.
+        if (_completed is { } watched && !locks.All(watched.EnclosingLocks.Contains))
+            _completed = null;
+        if (source != CommandSource.SaveChanges)
+            return null;
+
+        var completed = Interlocked.Exchange(ref _completed, null);
+        return completed?.Request;
     }
 
-    /// <summary>Call this when the application attaches an entity under a lock. It's current if another context has read under that lock.</summary>
+    /// <summary>Treats an entity that the application attaches under a lock as current if another context has read under that lock.</summary>
     public void OnAttached(object entity)
     {
         if (!_hasReadWithoutLock || !HeldLock.FromCurrentFlow().Exists(held => held.HasRead))
@@ -83,20 +88,28 @@ internal sealed class LockedEntityTracker(DbContext context)
     }
 
     /// <summary>
-    /// Call this when the outermost locked request completes. An entity that was loaded under a previous lease is as stale as one loaded without a lock.
+    /// Treats the tracked entities as loaded before the next lock. An entity that was loaded under a previous lease is as stale as one loaded without a lock.
     /// </summary>
     public void OnOutermostRequestCompleted() => _hasReadWithoutLock = true;
 
-    /// <summary>Call this instead of <see cref="OnRequestCompleted"/> for a context that might be in use on another thread.</summary>
-    public void MarkOutlived(RunningRequest request) => _outlived = new Outlived(request, HeldLock.FromCurrentFlow());
+    /// <summary>
+    /// Attributes the next save to a request that has completed. This replaces <see cref="TrackUnsavedChanges"/> for a context that might be in use on
+    /// another thread, because its change tracker can't be read safely.
+    /// </summary>
+    public void WatchForLateSave(RunningRequest request) => _completed = new CompletedRequest(request, HeldLock.FromCurrentFlow());
 
     /// <summary>Returns the type name of a modified entity that was loaded before the lock, or null if there is none.</summary>
-    public string? FindModifiedOldEntity() => _loadedBefore is { Count: > 0 } old
-        ? GetEntriesWithoutDetection().Find(entry => entry.State == EntityState.Modified && old.Contains(entry.Entity))?.Metadata.ShortName()
-        : null;
+    public string? FindModifiedOldEntity()
+    {
+        if (_loadedBefore is not { Count: > 0 } loadedBefore)
+            return null;
 
-    /// <summary>Call this when a request that has used the context completes. Returns whether the request leaves unsaved changes.</summary>
-    public bool OnRequestCompleted(List<HeldLock> locks)
+        var modified = GetEntriesWithoutDetection().Find(entry => entry.State == EntityState.Modified && loadedBefore.Contains(entry.Entity));
+        return modified?.Metadata.ShortName();
+    }
+
+    /// <summary>Associates the unsaved changes with the locks of a request that has completed. Returns whether there are any such changes.</summary>
+    public bool TrackUnsavedChanges(List<HeldLock> locks)
     {
         try
         {
@@ -124,5 +137,5 @@ internal sealed class LockedEntityTracker(DbContext context)
         return [.. context.ChangeTracker.Entries()];
     }
 
-    private sealed record Outlived(RunningRequest Request, List<HeldLock> Around);
+    private sealed record CompletedRequest(RunningRequest Request, List<HeldLock> EnclosingLocks);
 }

@@ -3,7 +3,7 @@ using RedisLocking.EntityFrameworkCore.Commands;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>What a context has established about the fence row of a lock. Each state includes the preceding ones.</summary>
+/// <summary>Specifies what a context has established about the fence row of a lock. Each state includes the preceding ones.</summary>
 internal enum RowState
 {
     /// <summary>The row might have the token of another lease.</summary>
@@ -19,7 +19,7 @@ internal enum RowState
     Updated,
 }
 
-/// <summary>The result of a <see cref="RowCheck"/> that hasn't thrown <see cref="LockLostException"/>.</summary>
+/// <summary>Specifies the result of a <see cref="RowCheck"/> that hasn't thrown <see cref="LockLostException"/>.</summary>
 internal enum CheckResult
 {
     Passed,
@@ -31,28 +31,33 @@ internal enum CheckResult
     Skipped,
 }
 
-/// <summary>A request to bring the fence rows of some locks into a state.</summary>
+/// <summary>Represents a request to bring the fence rows of some locks into a state.</summary>
 /// <param name="Required">The state that the rows must reach.</param>
 /// <param name="Transaction">The transaction to check in, or null to autocommit.</param>
 /// <param name="Effect">What the command or commit that follows the check does.</param>
 internal sealed record RowCheck(RowState Required, GuardedTransaction? Transaction, SqlEffect Effect)
 {
-    /// <summary>Whether the commit follows before the handler continues. Only then can the default idle limit not fail a healthy handler.</summary>
+    /// <summary>Gets whether the commit follows before the handler continues. The default idle limit applies only then, so it fails no slow handler.</summary>
     public bool IsCommitNext { get; init; }
 
-    /// <summary>Whether the caller blocks its thread. The check then uses the driver's synchronous methods, so that it needs no second thread.</summary>
+    /// <summary>Gets whether the caller blocks its thread. The check then uses the driver's synchronous methods, so that it needs no second thread.</summary>
     public bool IsSynchronous { get; init; }
 
-    /// <summary>A transaction that the database has already completed, but that the driver still requires on each command.</summary>
+    /// <summary>Gets a transaction that the database has already completed, but that the driver still requires on each command.</summary>
     public DbTransaction? EndedTransaction { get; init; }
 
     public bool LocksRows => Required >= RowState.Locked;
 
-    /// <summary>Whether the check is for a single query, and not for a transaction in which the application can also write.</summary>
+    /// <summary>Gets whether a missing fence table is an error. Only writes that EF Core generates require it, because raw SQL can be a migration.</summary>
+    public bool RequiresTable => Effect == SqlEffect.Write;
+
+    /// <summary>Gets whether the check is for a single query, and not for a transaction in which the application can also write.</summary>
     public bool IsForQuery => Effect is SqlEffect.Read or SqlEffect.RawQuery && (!LocksRows || Transaction is { IsHidden: true });
 
+    /// <summary>Creates a check that records the tokens, unless the context has already done so.</summary>
     public static RowCheck Record(GuardedTransaction? transaction, SqlEffect effect) => new(RowState.Recorded, transaction, effect);
 
+    /// <summary>Creates a check that verifies the tokens, and locks their rows until the transaction ends.</summary>
     public static RowCheck Lock(GuardedTransaction transaction, SqlEffect effect) => new(RowState.Locked, transaction, effect);
 
     /// <summary>Creates the check that directly precedes a commit.</summary>

@@ -18,6 +18,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
 
     private FenceRows Rows => checker.Rows;
 
+    /// <summary>Compares the tokens of the locks. Each step returns the locks that it couldn't decide, and the last one records their tokens.</summary>
     /// <exception cref="LockLostException">A row has a newer token.</exception>
     public async Task RunAsync(List<HeldLock> locks, CancellationToken cancellationToken)
     {
@@ -27,34 +28,37 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         var wouldWaitForItself = Rows.Provider.HasOneWriter && !check.LocksRows && HeldLock.FromCurrentFlow().Exists(Rows.IsWrittenByOther);
         if (wouldWaitForItself)
         {
-            pending.ForEach(held => held.HasUnprotectedRead |= !Rows.GetClaim(held).IsRecorded);
+            foreach (var held in pending)
+                held.HasUnprotectedRead |= !Rows.GetLeaseState(held).IsRecorded;
             return;
         }
 
-        // Don't lock a row for a read unless necessary. Otherwise, a holder that is paused in its transaction would block the next one.
+        // Try without a row lock first if the check allows it. Otherwise, a holder that is paused in its transaction would block the next one.
         if (!check.LocksRows)
             pending = await VerifyAsync(pending, RowState.Recorded, cancellationToken).ConfigureAwait(false);
 
         if (session is FencedTransaction transaction && pending.Count > 0)
         {
+            var state = check.LocksRows ? check.Required : RowState.Locked;
             await LimitIdleTimeAsync(transaction, pending[0], cancellationToken).ConfigureAwait(false);
-            pending = await VerifyAsync(pending, check.LocksRows ? check.Required : RowState.Locked, cancellationToken).ConfigureAwait(false);
+            pending = await VerifyAsync(pending, state, cancellationToken).ConfigureAwait(false);
         }
 
         pending = await ExcludeSupersededAsync(pending, cancellationToken).ConfigureAwait(false);
         await RecordAsync(pending, cancellationToken).ConfigureAwait(false);
     }
 
-    // Another transaction of the same lease that has written a row already keeps the next holder out. Waiting for it would deadlock the request.
+    // Another transaction of the same lease that has written a row already blocks the next holder. Waiting for it would deadlock the request.
     private async Task<List<HeldLock>> ExcludeLockedByOtherTransactionAsync(List<HeldLock> locks, CancellationToken cancellationToken)
     {
         var lockedByOther = await Rows.FindWrittenByOtherAsync(session, locks, cancellationToken).ConfigureAwait(false);
         if (check.LocksRows || check.Effect.Writes())
         {
-            // Not every database can confirm that the other transaction is still open.
+            // Not every database can confirm that the other transaction is still open, so also look for a newer token.
             foreach (var held in lockedByOther)
             {
-                if (await Rows.HasNewerTokenAsync(session, held, cancellationToken).ConfigureAwait(false))
+                var isSuperseded = await Rows.HasNewerTokenAsync(session, held, cancellationToken).ConfigureAwait(false);
+                if (isSuperseded)
                     OnNewerToken(held);
             }
         }
@@ -71,7 +75,8 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         var expected = locks.FindAll(held => held.WasRecorded);
         var mismatched = await Rows.FindMismatchedAsync(session, expected, state, cancellationToken).ConfigureAwait(false);
         var verified = expected.Except(mismatched).ToList();
-        verified.ForEach(held => OnPassed(held, state, hasRecorded: false));
+        foreach (var held in verified)
+            OnPassed(held, state, hasRecorded: false);
         return [.. locks.Except(verified)];
     }
 
@@ -82,7 +87,11 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         List<HeldLock> remaining = [];
         foreach (var held in locks)
         {
-            if (MayQueryWhenSuperseded(held) && await Rows.HasNewerTokenAsync(session, held, cancellationToken).ConfigureAwait(false))
+            var isSuperseded = false;
+            if (MayQueryWhenSuperseded(held))
+                isSuperseded = await Rows.HasNewerTokenAsync(session, held, cancellationToken).ConfigureAwait(false);
+
+            if (isSuperseded)
                 OnNewerToken(held);
             else
                 remaining.Add(held);
@@ -94,8 +103,12 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     /// <summary>Writes each lease to its row, unless the row has a newer token.</summary>
     private async Task RecordAsync(List<HeldLock> locks, CancellationToken cancellationToken)
     {
-        var lostRecords = locks.FindAll(HasLostRecord);
-        lostRecords.Find(held => held.MayOutliveRows)?.Lease.ThrowIfLost();
+        var readWithoutToken = locks.FindAll(HasReadWithoutToken);
+
+        // For a very old lost lease, a missing row doesn't prove that there was no newer holder.
+        var unverifiable = readWithoutToken.Find(held => held.MayPredateCleanup);
+        unverifiable?.Lease.ThrowIfLost();
+
         while (locks.Count > 0)
         {
             var superseded = await Rows.RecordAsync(session, locks, cancellationToken).ConfigureAwait(false);
@@ -108,12 +121,14 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
 
         foreach (var held in locks)
         {
-            held.HasUnprotectedRead |= lostRecords.Contains(held);
+            held.HasUnprotectedRead |= readWithoutToken.Contains(held);
             held.RecordedIn = check.Transaction;
             if (check.Transaction is { } transaction && Rows.CreatesSnapshotBeforeLocking(transaction))
                 checker.Warnings.OnSnapshotBeforeLock(held);
-            Rows.GetClaim(held).IsRecorded = true;
-            OnPassed(held, check.Transaction is null ? RowState.Recorded : RowState.Updated, hasRecorded: true);
+
+            Rows.GetLeaseState(held).IsRecorded = true;
+            var state = check.Transaction is null ? RowState.Recorded : RowState.Updated;
+            OnPassed(held, state, hasRecorded: true);
         }
     }
 
@@ -124,7 +139,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     {
         if (MayQueryWhenSuperseded(held))
             Result = CheckResult.Superseded;
-        else if (held.IsOutlived)
+        else if (held.IsAbandonedByRequest)
             checker.Warnings.OnWriteAfterRequest(held.Request);
         else
             throw Rows.CreateRejection(held);
@@ -133,48 +148,55 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     // If a query failed after the handler has committed, the caller would retry work that is already stored.
     private bool MayQueryWhenSuperseded(HeldLock held) => check.IsForQuery && held.MayHaveCommitted;
 
+    /// <summary>Caches the state of a row, and makes a row lock known to the other transactions of the lease, so that they don't wait for it.</summary>
     private void OnPassed(HeldLock held, RowState state, bool hasRecorded)
     {
         // If the token is already committed, don't replace that state with one that is valid only until this transaction ends.
-        var keepsCommittedState = check.IsCommitNext && checker.Known.GetState(held, transaction: null) == RowState.Recorded;
+        var keepsCommittedState = check.IsCommitNext && checker.KnownRows.GetState(held, transaction: null) == RowState.Recorded;
         if (!keepsCommittedState)
-            checker.Known.SetState(held, state, check.Transaction);
+            checker.KnownRows.SetState(held, state, check.Transaction);
 
         if (state < RowState.Locked)
             return;
 
         var transaction = check.Transaction!;
-        transaction.MarkHeld(held);
+        transaction.MarkRowLocked(held);
         if (!check.IsCommitNext)
         {
-            Rows.GetClaim(held).Add(transaction.CreateRowHolder(held, session.Connection, isExclusive: hasRecorded));
+            var holder = transaction.CreateRowHolder(held, session.Connection, isExclusive: hasRecorded);
+            Rows.GetLeaseState(held).Add(holder);
         }
         else if (state == RowState.Updated && checker.HasInterceptors)
         {
             // An interceptor might write through another context before the commit, and must not wait for this row. SqlFence still waits for it,
             // because its transaction could outlast this one.
-            Rows.GetClaim(held).Add(transaction.CreateRowHolder(held, session.Connection, isExclusive: true) with { IsAutomatic = false });
+            var holder = transaction.CreateRowHolder(held, session.Connection, isExclusive: true) with { IsAutomatic = false };
+            Rows.GetLeaseState(held).Add(holder);
         }
     }
 
-    // Detects that the lease has read, but its token was rolled back or is in another fence table. A previous holder might have committed since.
-    private bool HasLostRecord(HeldLock held)
+    /// <summary>
+    /// Determines whether a lease that must be recorded again has already read. Its token was then rolled back or is in another fence table, so a previous
+    /// holder might have committed since that read.
+    /// </summary>
+    private bool HasReadWithoutToken(HeldLock held)
     {
         if (!held.HasRead)
             return false;
-        if (checker.WasHandedOut)
+        if (checker.IsConnectionExposed)
             return held.WasRecorded;
 
         var wasRolledBack = held.RecordedIn is { IsOpen: false, HasCommitted: false };
-        return Rows.GetClaim(held).IsRecorded && (check.Effect.Writes() || wasRolledBack);
+        return Rows.GetLeaseState(held).IsRecorded && (check.Effect.Writes() || wasRolledBack);
     }
 
     private async Task LimitIdleTimeAsync(FencedTransaction transaction, HeldLock held, CancellationToken cancellationToken)
     {
-        // MySQL's limit remains on the connection, and can only be removed after a commit that EF Core sends.
+        // A configured limit applies as soon as the row is locked. That's not possible on MySQL, where the limit remains on the connection and can only be
+        // removed after a commit that EF Core sends.
         var appliesEarly = checker.IdleLimit is not null && !Rows.Provider.HasSessionIdleLimit;
-        var isDue = (check.IsCommitNext || appliesEarly) && check.Transaction!.IdleLimit is null;
-        if (isDue && DbContextFencingOptions.GetIdleLimit(held.Lease, checker.IdleLimit) is { } limit)
+        var needsLimit = (check.IsCommitNext || appliesEarly) && check.Transaction!.IdleLimit is null;
+        if (needsLimit && DbContextFencingOptions.GetIdleLimit(held.Lease, checker.IdleLimit) is { } limit)
             check.Transaction!.IdleLimit = await Rows.LimitIdleTimeAsync(transaction, limit, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -46,7 +46,7 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(work);
         var registration = FindRegistration(services);
-        if (registration is null || registration.IsOff(services))
+        if (registration is null || registration.IsDisabledInTest(services))
             return work(new NoTransaction(services));
 
         // The handler wouldn't get the transient instance that has the transaction. Its own instances are fenced individually, as error 126 reports.
@@ -58,7 +58,12 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     }
 
     // Returns null in a test without a host, which therefore hasn't called AddFence.
-    private static FencingRegistration<TContext>? FindRegistration(IServiceProvider services) =>
-        services.GetService<FencingRegistration<TContext>>() ?? (TestHost.SkipsHost(services) ? null : throw new InvalidOperationException(
-            $"[Fenced<{Name}>] needs a registration: call builder.AddFence<{Name}>() or services.AddFencing<{Name}>()."));
+    private static FencingRegistration<TContext>? FindRegistration(IServiceProvider services)
+    {
+        var registration = services.GetService<FencingRegistration<TContext>>();
+        if (registration is null && !TestHost.SkipsHost(services))
+            throw new InvalidOperationException($"[Fenced<{Name}>] needs a registration: call builder.AddFence<{Name}>() or services.AddFencing<{Name}>().");
+
+        return registration;
+    }
 }

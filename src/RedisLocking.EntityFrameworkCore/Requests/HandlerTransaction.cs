@@ -22,7 +22,10 @@ namespace RedisLocking.EntityFrameworkCore.Requests;
 internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? begun, OuterTransaction? outer)
     : IFencedTransaction, IUnknownOutcomeMarker, IJoinsTransactions
 {
-    private const string Savepoint = "fenced_handler", FailedTransaction = "25P02";
+    private const string Savepoint = "fenced_handler";
+
+    // PostgreSQL's SQLSTATE for a statement in a transaction that an earlier error has aborted.
+    private const string FailedTransaction = "25P02";
 
     private IDbContextTransaction? _joined;
     private AnswerToKeep? _unknownOutcome;
@@ -48,7 +51,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
             return;
 
         // Save pending changes first. The guard would save them after the savepoint, where a failure of the handler would undo them.
-        if (!watch.Passed.IsEmpty)
+        if (!watch.Leases.IsEmpty)
             await ContextGuard.SavePendingChangesAsync(watch, "the guard of a fenced request", cancellationToken).ConfigureAwait(false);
         await outer.CreateSavepointAsync(Savepoint, cancellationToken).ConfigureAwait(false);
         _joined = outer.Inner;
@@ -110,7 +113,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         if (begun is not null)
             await DisposeAsync(begun).ConfigureAwait(false);
         else if (HasCommitted)
-            watch.Passed.MarkReleased(Savepoint);
+            watch.Leases.MarkReleased(Savepoint);
         else
             await LeaveJoinedAsync().ConfigureAwait(false);
     }
@@ -133,7 +136,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     private async Task LeaveJoinedAsync()
     {
         // The rollback undoes the handler's guards and saves. Changes from before the handler were saved before the savepoint.
-        watch.Passed.RemoveAfter(Savepoint);
+        watch.Leases.RemoveAfter(Savepoint);
         watch.Saves.RollBackTo(Savepoint);
         try
         {
@@ -162,11 +165,17 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
             throw new InvalidOperationException($"A fenced handler has returned with a change that {Name} cannot save. {lost}");
     }
 
-    private Task WriteRecordAsync(AnswerToKeep answer, CancellationToken cancellationToken) => begun is null
-        ? throw new InvalidOperationException(
-            $"An [Idempotent] endpoint that is [Fenced<{Name}>] must commit before it responds, but a transaction was begun before it. "
-            + "Remove that transaction, or begin it inside the handler.")
-        : PendingResponseRecord.WriteAsync(watch, answer, cancellationToken);
+    private Task WriteRecordAsync(AnswerToKeep response, CancellationToken cancellationToken)
+    {
+        if (IsJoined)
+        {
+            throw new InvalidOperationException(
+                $"An [Idempotent] endpoint that is [Fenced<{Name}>] must commit before it responds, but a transaction was begun before it. "
+                + "Remove that transaction, or begin it inside the handler.");
+        }
+
+        return PendingResponseRecord.WriteAsync(watch, response, cancellationToken);
+    }
 
     // Verifies that the transaction is still open. A command that bypassed EF Core might have completed it, and the commit would report no error.
     // Releasing the savepoint is sufficient proof, because only the transaction that was started for the handler has it.

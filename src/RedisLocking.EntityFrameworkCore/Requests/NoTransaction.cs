@@ -13,7 +13,9 @@ internal sealed class NoTransaction(IServiceProvider services) : IFencedTransact
 
     public async Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
     {
-        if (!await services.GetRequiredService<IAnswerStore>().KeepAsync(answer, cancellationToken).ConfigureAwait(false))
+        var responseStore = services.GetRequiredService<IAnswerStore>();
+        var isStored = await responseStore.KeepAsync(answer, cancellationToken).ConfigureAwait(false);
+        if (!isStored)
             throw new LockLostException(answer.Name, "A newer request with the same idempotency key has started.");
     }
 

@@ -32,10 +32,11 @@ internal static class TransactionRunner
                 $"Two fenced handlers use one {context.GetType().Name} at the same time. Give each a separate scope, and register the context as scoped.");
         }
 
-        var before = TrackedEntities.ToEntitySet(context.ChangeTracker.Entries());
-        var begun = state.Transaction is null && Transaction.Current is null
-            ? await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false)
-            : null;
+        var trackedBefore = TrackedEntities.ToEntitySet(context.ChangeTracker.Entries());
+        IDbContextTransaction? begun = null;
+        if (state.Transaction is null && Transaction.Current is null)
+            begun = await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false);
+
         var watch = state.StartWatch();
         var transaction = new HandlerTransaction(watch, begun, state.Outer);
         watch.HasHandler = true;
@@ -51,11 +52,11 @@ internal static class TransactionRunner
                 await transaction.BeginAsync(cancellationToken).ConfigureAwait(false);
                 return await new NoRetryExecutionStrategy(context).ExecuteAsync(() => work(transaction)).ConfigureAwait(false);
             }).ConfigureAwait(false);
-            if (!transaction.HasCommitted && watch.Writes.Any)
+            if (!transaction.HasCommitted && watch.Writes.HasWritten)
                 RunningRequest.Innermost?.WarnOnce(FencingLog.WritesDiscarded, context.GetType().Name);
             return result;
         }
-        catch (Exception failure) when (watch is { HasHandler: true, IsDisconnected: true, Passed.First: { } lease } && Outages.Find(failure) is { } outage)
+        catch (Exception failure) when (watch is { HasHandler: true, IsDisconnected: true, Leases.First: { } lease } && Outages.Find(failure) is { } outage)
         {
             // The commit wasn't sent, so the caller can safely retry the request.
             throw new LockUnavailableException(
@@ -67,7 +68,7 @@ internal static class TransactionRunner
             request.DatabaseState = null;
             await transaction.EndAsync().ConfigureAwait(false);
             if (!transaction.HasCommitted || watch.Saves.HasUndoneWrites)
-                await RestoreAsync(watch.History, transaction.HasCommitted ? null : before).ConfigureAwait(false);
+                await RestoreAsync(watch.History, only: transaction.HasCommitted ? null : trackedBefore).ConfigureAwait(false);
         }
     }
 

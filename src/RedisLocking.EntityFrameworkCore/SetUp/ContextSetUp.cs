@@ -11,17 +11,25 @@ internal static class ContextSetUp
 {
     /// <summary>Returns the state of a context that is configured for fencing.</summary>
     /// <exception cref="FencingSetUpException">The context ignores the fencing options, or has another transaction manager.</exception>
-    public static ContextState Require(DbContext context, bool needsFence = false) => context.GetService<IDbContextTransactionManager>() switch
+    public static ContextState Require(DbContext context, bool needsAutomaticFence = false)
     {
-        IRelationalConnection or FencingTransactionManager when needsFence && ContextState.GetOrCreate(context).Fence is null =>
-            throw CreateOptionsIgnoredException(context, alternative: ""),
-        FencingTransactionManager => ContextState.GetOrCreate(context),
-        IRelationalConnection => throw CreateOptionsIgnoredException(context, ", or call UseFencing() where you build its options"),
-        var other => throw new FencingSetUpException(
-            $"Fencing needs its own transaction manager in {context.GetType().Name}, but ReplaceService or another library "
-            + $"has registered {other.GetType().Name}. "
-            + $"Remove that registration, or guard the transactions with {nameof(SqlFence)} instead of AddFence."),
-    };
+        // EF Core's default transaction manager is the connection.
+        var manager = context.GetService<IDbContextTransactionManager>();
+        if (manager is not (FencingTransactionManager or IRelationalConnection))
+        {
+            throw new FencingSetUpException(
+                $"Fencing needs its own transaction manager in {context.GetType().Name}, but ReplaceService or another library "
+                + $"has registered {manager.GetType().Name}. "
+                + $"Remove that registration, or guard the transactions with {nameof(SqlFence)} instead of AddFence.");
+        }
+
+        if (needsAutomaticFence && ContextState.GetOrCreate(context).Fence is null)
+            throw CreateOptionsIgnoredException(context, alternative: "");
+        if (manager is not FencingTransactionManager)
+            throw CreateOptionsIgnoredException(context, alternative: ", or call UseFencing() where you build its options");
+
+        return ContextState.GetOrCreate(context);
+    }
 
     private static FencingSetUpException CreateOptionsIgnoredException(DbContext context, string alternative) => new(
         $"{context.GetType().Name} does not use the options that AddFence or AddFencing has configured. Give it a constructor that takes "

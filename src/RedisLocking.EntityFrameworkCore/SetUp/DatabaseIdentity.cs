@@ -10,7 +10,7 @@ internal sealed record DatabaseIdentity(Type? Provider, string? Name)
     private static readonly string[] NameKeys = ["Database", "Initial Catalog", "DB"];
     private static readonly string[] FileKeys = ["Data Source", "DataSource", "Filename"];
 
-    public static DatabaseIdentity Unknown { get; } = new(null, null);
+    public static DatabaseIdentity Unknown { get; } = new(Provider: null, Name: null);
 
     public static DatabaseIdentity From(IDbContextOptions options)
     {

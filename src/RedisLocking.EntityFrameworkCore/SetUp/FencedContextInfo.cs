@@ -1,6 +1,6 @@
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>What is known about a fenced context at startup. A value is null if the context needs a request, for example to select a tenant.</summary>
+/// <summary>Describes a fenced context at startup. A value is null if the context needs a request, for example to select a tenant.</summary>
 /// <param name="Registration">The registration of its fence.</param>
 /// <param name="Type">The type of its instances, which can derive from the registered type.</param>
 internal sealed record FencedContextInfo(FencingRegistration Registration, Type Type)

@@ -14,6 +14,7 @@ namespace RedisLocking.EntityFrameworkCore.SetUp;
 /// <param name="services">The application's registrations. They are complete only after the container is built.</param>
 internal abstract class FencingRegistration(Type contextType, DbContextFencingOptions options, IServiceCollection services)
 {
+    // Null until it's first needed, because determining it can require a scope.
     private bool? _isTransient;
 
     public Type ContextType => contextType;
@@ -24,14 +25,14 @@ internal abstract class FencingRegistration(Type contextType, DbContextFencingOp
 
     public DbContext GetContext(IServiceProvider scope) => Resolve(scope, contextType);
 
-    /// <summary>Whether the services belong to a test, which may have given the context a database or options that cannot be fenced.</summary>
+    /// <summary>Determines whether the services belong to a test, which may have given the context a database or options that cannot be fenced.</summary>
     public bool IsInTest(IServiceProvider provider) => TestHost.HasTestLocks(provider) || (options.IsRecommended && TestHost.HasTestServer(provider));
 
-    /// <summary>Whether the context of a test runs without its fence.</summary>
-    public bool IsOff(IServiceProvider scope) =>
+    /// <summary>Determines whether the context of a test runs without its fence.</summary>
+    public bool IsDisabledInTest(IServiceProvider scope) =>
         IsInTest(scope) && GetContext(scope).GetService<IDbContextTransactionManager>() is not FencingTransactionManager;
 
-    /// <summary>Whether each consumer in a scope gets a different instance. A transient factory method can also return a scoped instance.</summary>
+    /// <summary>Determines whether each consumer in a scope gets a different instance. A transient factory method can also return a scoped instance.</summary>
     public bool IsTransient(IServiceProvider scope) => _isTransient ??= CreatesSeparateInstances(scope);
 
     protected static DbContext Resolve(IServiceProvider scope, Type type) =>
@@ -53,5 +54,5 @@ internal sealed class FencingRegistration<TContext>(DbContextFencingOptions opti
     : FencingRegistration(typeof(TContext), options, services)
     where TContext : DbContext
 {
-    public static TContext ContextIn(IServiceProvider scope) => (TContext)Resolve(scope, typeof(TContext));
+    public static TContext ResolveContext(IServiceProvider scope) => (TContext)Resolve(scope, typeof(TContext));
 }

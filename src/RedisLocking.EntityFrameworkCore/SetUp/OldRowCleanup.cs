@@ -10,16 +10,16 @@ using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>The cleanup step of <see cref="DbContextFencingOptions.RemoveOldRows"/>.</summary>
+/// <summary>Implements the cleanup step of <see cref="DbContextFencingOptions.RemoveOldRows"/>.</summary>
 internal sealed class OldRowCleanup(FencingRegistration registration)
 {
-    private readonly OnceFlag _needsRequest = new();
+    private readonly OnceFlag _hasLoggedSkip = new();
 
-    /// <summary>Returns the number of removed rows.</summary>
+    /// <summary>Removes old fence rows and expired responses, and returns the number of removed rows.</summary>
     public async Task<long> RunAsync(IServiceProvider scope, FencingCleanupOptions options, CancellationToken cancellationToken)
     {
         // The contexts of a test often share one connection, which a second thread must not use.
-        var isDisabled = registration.Options.IsRecommended ? registration.IsInTest(scope) : registration.IsOff(scope);
+        var isDisabled = registration.Options.IsRecommended ? registration.IsInTest(scope) : registration.IsDisabledInTest(scope);
         if (isDisabled || FindConnection(scope) is not { } connection)
             return 0;
 
@@ -51,7 +51,7 @@ internal sealed class OldRowCleanup(FencingRegistration registration)
         catch (Exception failure) when (failure is not (FencingSetUpException or OutOfMemoryException) && Outages.Find(failure) is null)
         {
             var logger = scope.GetRequiredService<ILoggerFactory>().CreateLogger(FencingLog.Category);
-            if (_needsRequest.TrySet())
+            if (_hasLoggedSkip.TrySet())
                 FencingLog.CleanupNeedsRequest(logger, registration.ContextType.Name, failure);
             return null;
         }

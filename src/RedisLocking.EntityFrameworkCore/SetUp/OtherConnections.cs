@@ -18,7 +18,9 @@ internal static class OtherConnections
     // The class name prefixes of each driver.
     private static readonly (string Prefix, SqlFenceDialect Dialect)[] Drivers =
     [
-        ("Npgsql", SqlFenceDialect.PostgreSql), ("MySql", SqlFenceDialect.MySql), ("Sqlite", SqlFenceDialect.Sqlite),
+        ("Npgsql", SqlFenceDialect.PostgreSql),
+        ("MySql", SqlFenceDialect.MySql),
+        ("Sqlite", SqlFenceDialect.Sqlite),
         ("SqlConnection", SqlFenceDialect.SqlServer),
     ];
 
@@ -28,9 +30,9 @@ internal static class OtherConnections
         var contextNames = string.Join(" and ", contexts.Select(context => context.Type.Name));
         foreach (var assembly in contexts.SelectMany(context => GetApplicationAssemblies(context.Type)).Distinct())
         {
-            var opener = AssemblyUses.Get(assembly)?.Openers.FirstOrDefault(opener => contexts.Any(context => CanReach(opener, context.Dialect)));
-            if (opener is not null)
-                FencingLog.OtherConnections(loggers.CreateLogger(Category), assembly.GetName().Name!, opener, contextNames);
+            var connectionApi = AssemblyUses.Get(assembly)?.Openers.FirstOrDefault(api => contexts.Any(context => CanReach(api, context.Dialect)));
+            if (connectionApi is not null)
+                FencingLog.OtherConnections(loggers.CreateLogger(Category), assembly.GetName().Name!, connectionApi, contextNames);
         }
     }
 
@@ -38,9 +40,9 @@ internal static class OtherConnections
     /// Returns whether an ADO.NET class or method might connect to a database of the specified dialect. The result is true if the dialect is unknown,
     /// or if the class isn't specific to one driver, such as <c>DbDataSource</c>.
     /// </summary>
-    public static bool CanReach(string opener, SqlFenceDialect? dialect)
+    public static bool CanReach(string connectionApi, SqlFenceDialect? dialect)
     {
-        var driver = Array.Find(Drivers, driver => opener.StartsWith(driver.Prefix, StringComparison.Ordinal));
+        var driver = Array.Find(Drivers, driver => connectionApi.StartsWith(driver.Prefix, StringComparison.Ordinal));
         return dialect is null || driver.Dialect is null || driver.Dialect == dialect;
     }
 
@@ -50,18 +52,25 @@ internal static class OtherConnections
     /// </summary>
     public static IEnumerable<Assembly> GetApplicationAssemblies(Type context)
     {
-        var projects = ReadProjectNames((AppContext.GetData("APP_CONTEXT_DEPS_FILES") as string)?.Split(';')[0]);
-        return AppDomain.CurrentDomain.GetAssemblies().Where(assembly => assembly == context.Assembly || assembly == Assembly.GetEntryAssembly()
-            || (assembly.GetName().Name is { } name && projects.Contains(name) && !name.StartsWith(nameof(RedisLocking), StringComparison.Ordinal)));
+        // The application's own deps.json file is the first in the list.
+        var depsFiles = AppContext.GetData("APP_CONTEXT_DEPS_FILES") as string;
+        var projects = ReadProjectNames(depsFiles?.Split(';')[0]);
+        return AppDomain.CurrentDomain.GetAssemblies()
+            .Where(assembly => assembly == context.Assembly || assembly == Assembly.GetEntryAssembly() || IsApplicationProject(assembly));
+
+        bool IsApplicationProject(Assembly assembly) =>
+            assembly.GetName().Name is { } name && projects.Contains(name) && !name.StartsWith(nameof(RedisLocking), StringComparison.Ordinal);
     }
 
-    private static HashSet<string> ReadProjectNames(string? dependencies)
+    private static HashSet<string> ReadProjectNames(string? depsFile)
     {
         try
         {
-            using var file = JsonDocument.Parse(File.ReadAllText(dependencies ?? ""));
-            return [.. file.RootElement.GetProperty("libraries").EnumerateObject()
-                .Where(library => library.Value.GetProperty("type").ValueEquals("project")).Select(library => library.Name.Split('/')[0])];
+            using var file = JsonDocument.Parse(File.ReadAllText(depsFile ?? ""));
+            var projectNames = file.RootElement.GetProperty("libraries").EnumerateObject()
+                .Where(library => library.Value.GetProperty("type").ValueEquals("project"))
+                .Select(library => library.Name.Split('/')[0]); // The format is "name/version".
+            return [.. projectNames];
         }
         catch (Exception failure) when (failure is IOException or ArgumentException or UnauthorizedAccessException or JsonException or KeyNotFoundException)
         {

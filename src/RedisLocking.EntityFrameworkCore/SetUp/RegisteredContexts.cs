@@ -7,8 +7,11 @@ namespace RedisLocking.EntityFrameworkCore.SetUp;
 /// <summary>Inspects the application's context types without creating them, because a constructor might migrate a database.</summary>
 internal static class RegisteredContexts
 {
-    public static IEnumerable<Type> FindTypes(IServiceCollection services) =>
-        services.Select(FindContextType).OfType<Type>().Where(type => type != typeof(DbContext) && !type.IsAbstract).Distinct();
+    public static IEnumerable<Type> FindTypes(IServiceCollection services) => services
+        .Select(FindContextType)
+        .OfType<Type>()
+        .Where(type => type != typeof(DbContext) && !type.IsAbstract)
+        .Distinct();
 
     public static DatabaseIdentity FindDatabase(IServiceProvider scope, Type contextType)
     {
@@ -24,7 +27,7 @@ internal static class RegisteredContexts
         }
     }
 
-    /// <summary>Whether application code can create the context without options. Protected constructors are for subclasses and mocks.</summary>
+    /// <summary>Determines whether application code can create the context without options. Protected constructors are for subclasses and mocks.</summary>
     public static bool HasConstructorWithoutOptions(Type contextType) =>
         contextType.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Where(constructor => constructor.IsPublic || constructor.IsAssembly)
@@ -36,7 +39,8 @@ internal static class RegisteredContexts
         if (type.IsConstructedGenericType && type.GetGenericTypeDefinition() == typeof(DbContextOptions<>))
             return type.GenericTypeArguments[0];
 
-        var implementation = (service.IsKeyedService ? service.KeyedImplementationType : service.ImplementationType) ?? type;
+        var implementation = service.IsKeyedService ? service.KeyedImplementationType : service.ImplementationType;
+        implementation ??= type;
         return implementation.IsAssignableTo(typeof(DbContext)) && !implementation.ContainsGenericParameters ? implementation : null;
     }
 }

@@ -19,13 +19,13 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
     private readonly ConcurrentDictionary<FencingRegistration, FencedContextInfo?> _inspected = [];
     private readonly ConcurrentDictionary<(string Finding, Type Context), bool> _reported = [];
 
-    private IEnumerable<FencingRegistration> Automatic => registrations.Where(registration => registration.Options.GuardOwnTransactions);
+    private IEnumerable<FencingRegistration> AutomaticFences => registrations.Where(registration => registration.Options.GuardOwnTransactions);
 
     /// <summary>Checks the contexts that have <see cref="DbContextFencingOptions.GuardOwnTransactions"/>.</summary>
     /// <exception cref="FencingSetUpException">A context can't be fenced.</exception>
     public void CheckAutomaticFences()
     {
-        var contexts = Automatic.Select(Inspect).OfType<FencedContextInfo>().ToList();
+        var contexts = AutomaticFences.Select(Inspect).OfType<FencedContextInfo>().ToList();
         contexts.RemoveAll(context => context.Registration.IsInTest(services));
         foreach (var context in contexts)
         {
@@ -48,7 +48,11 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
         if (!registration.IsInTest(services))
             ReportUnfencedContexts(context);
 
-        if (TryInScope(registration.IsTransient) && IsFirstReport(nameof(FencingLog.TransientContext), context.Type))
+        var isTransient = TryInScope(registration.IsTransient, fallback: false);
+        if (!isTransient)
+            return;
+
+        if (TryMarkReported(nameof(FencingLog.TransientContext), context.Type))
         {
             var consequence = registration.Options.GuardOwnTransactions
                 ? "Under [Locked], each save is fenced and committed separately. Without [Locked], every write is rejected"
@@ -60,7 +64,7 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
     /// <summary>Queries the fence table of each context that has <see cref="DbContextFencingOptions.GuardOwnTransactions"/>. Never throws.</summary>
     public async Task CheckFenceTablesAsync(CancellationToken cancellationToken)
     {
-        foreach (var registration in Automatic.Where(registration => !IsSuppressed(registration.ContextType)))
+        foreach (var registration in AutomaticFences.Where(registration => !IsSuppressed(registration.ContextType)))
         {
             try
             {
@@ -86,15 +90,14 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
             if (RelationalOptionsExtension.Extract(context.GetService<IDbContextOptions>()).Connection is not null)
                 return;
 
-            if (await LockingTables.Get(context).FindFenceTableErrorAsync(context.GetService<IRelationalConnection>(), cancellationToken)
-                .ConfigureAwait(false) is { } error)
-            {
+            var tables = LockingTables.Get(context);
+            var error = await tables.FindFenceTableErrorAsync(context.GetService<IRelationalConnection>(), cancellationToken).ConfigureAwait(false);
+            if (error is not null)
                 FencingLog.MissingFenceTable(_logger, context.GetType().Name, error);
-            }
         }
     }
 
-    /// <summary>Returns null if the context runs without its fence in a test.</summary>
+    /// <summary>Validates and describes the context of a registration once. Returns null if the context runs without its fence in a test.</summary>
     private FencedContextInfo? Inspect(FencingRegistration registration) => _inspected.GetOrAdd(registration, _ =>
     {
         var unknown = new FencedContextInfo(registration, registration.ContextType);
@@ -104,14 +107,14 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
     private FencedContextInfo? Inspect(FencingRegistration registration, IServiceProvider scope)
     {
         var context = registration.GetContext(scope);
-        if (registration.IsOff(scope))
+        if (registration.IsDisabledInTest(scope))
         {
             FencingLog.NotFencedInTest(_logger, registration.ContextType.Name);
             return null;
         }
 
         var provider = DatabaseProvider.Get(context.Database.ProviderName);
-        _ = ContextSetUp.Require(context, needsFence: registration.Options.GuardOwnTransactions);
+        _ = ContextSetUp.Require(context, needsAutomaticFence: registration.Options.GuardOwnTransactions);
         var tables = LockingTables.Get(context);
         if (context.GetInfrastructure().GetService<FencingOptionsExtension.ReplacedManager>() is { } replaced)
             FencingLog.ManagerReplaced(_logger, replaced.Name, context.GetType().Name);
@@ -127,7 +130,7 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
     private void ReportUnfencedContexts(FencedContextInfo fenced)
     {
         // [Fenced] rejects the writes of any other context that has a registration. Without [Fenced], that context needs its own automatic fence.
-        var covering = fenced.Options.GuardOwnTransactions ? Automatic : registrations;
+        var covering = fenced.Options.GuardOwnTransactions ? AutomaticFences : registrations;
         foreach (var type in RegisteredContexts.FindTypes(fenced.Registration.Services))
         {
             // A context can also be registered under its base class.
@@ -136,7 +139,10 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
                 continue;
 
             var database = TryInScope(scope => RegisteredContexts.FindDatabase(scope, type), DatabaseIdentity.Unknown);
-            if (database.MayBeSameAs(fenced.Database) && IsFirstReport(nameof(FencingLog.UnfencedContext), type))
+            if (!database.MayBeSameAs(fenced.Database))
+                continue;
+
+            if (TryMarkReported(nameof(FencingLog.UnfencedContext), type))
                 FencingLog.UnfencedContext(_logger, type.Name, fenced.Type.Name);
         }
     }
@@ -159,9 +165,9 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
 
     private bool IsSuppressed(Type context) => registrations.Any(registration => registration.Options.SuppressedContexts.Contains(context));
 
-    private bool IsFirstReport(string finding, Type context) => _reported.TryAdd((finding, context), true);
+    private bool TryMarkReported(string finding, Type context) => _reported.TryAdd((finding, context), true);
 
-    private T TryInScope<T>(Func<IServiceProvider, T> inspect, T fallback = default!)
+    private T TryInScope<T>(Func<IServiceProvider, T> inspect, T fallback)
     {
         var scope = services.CreateAsyncScope();
         try

@@ -8,14 +8,14 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
 {
     private static readonly DatabaseProvider PostgreSql = new(
         SqlFenceDialect.PostgreSql,
-        new("text", "bigint", "text", "timestamp with time zone", "bytea", "bytea")
+        new(Key: "text", Token: "bigint", LeaseId: "text", Time: "timestamp with time zone", Request: "bytea", Response: "bytea")
         {
             KeyCollation = "C",
             GuardedAtDefault = "now()",
             PrimaryKeySuffix = "_pkey",
         })
     {
-        FindObstacles = "SELECT current_setting('transaction_read_only') = 'on', to_regclass('{table}') IS NULL, pg_backend_pid()::bigint",
+        TableAccessQuery = "SELECT current_setting('transaction_read_only') = 'on', to_regclass('{table}') IS NULL, pg_backend_pid()::bigint",
         BeginWithDefaults = "COMMIT; BEGIN",
         CommitsInCommand = true,
         MakeReadOnly = "SET TRANSACTION READ ONLY",
@@ -24,7 +24,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
 
     private static readonly DatabaseProvider MySql = new(
         SqlFenceDialect.MySql,
-        new("varbinary(2048)", "bigint", "blob", "datetime(6)", "blob", "longblob") { HasBinaryNames = true })
+        new(Key: "varbinary(2048)", Token: "bigint", LeaseId: "blob", Time: "datetime(6)", Request: "blob", Response: "longblob") { HasBinaryNames = true })
     {
         Probe = "SAVEPOINT fenced_probe; RELEASE SAVEPOINT fenced_probe",
         HasSessionIdleLimit = true,
@@ -34,17 +34,19 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         LocksRowsWithoutSnapshot = true,
     };
 
-    private static readonly DatabaseProvider Sqlite = new(SqlFenceDialect.Sqlite, new("TEXT", "INTEGER", "TEXT", "TEXT", "BLOB", "BLOB"))
+    private static readonly DatabaseProvider Sqlite = new(
+        SqlFenceDialect.Sqlite,
+        new(Key: "TEXT", Token: "INTEGER", LeaseId: "TEXT", Time: "TEXT", Request: "BLOB", Response: "BLOB"))
     {
         IsolationLevel = IsolationLevel.Serializable,
         JoinsScopes = false,
         HasOneWriter = true,
-        Restart = "BEGIN",
+        InverseProbe = "BEGIN",
     };
 
     private static readonly DatabaseProvider SqlServer = new(
         SqlFenceDialect.SqlServer,
-        new("nvarchar(450)", "bigint", "nvarchar(max)", "datetime2", "varbinary(max)", "varbinary(max)")
+        new(Key: "nvarchar(450)", Token: "bigint", LeaseId: "nvarchar(max)", Time: "datetime2", Request: "varbinary(max)", Response: "varbinary(max)")
         {
             KeyCollation = "Latin1_General_100_BIN2",
             LeaseIdCollation = "Latin1_General_100_BIN2",
@@ -69,7 +71,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     /// <summary>
     /// Gets a statement that fails inside a transaction. It's used if there is no <see cref="Probe"/> and the driver doesn't detect a commit in raw SQL.
     /// </summary>
-    public string? Restart { get; init; }
+    public string? InverseProbe { get; init; }
 
     /// <summary>Gets whether the idle limit remains on the connection after the transaction.</summary>
     public bool HasSessionIdleLimit { get; init; }
@@ -78,15 +80,15 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     /// Gets a query that returns whether the transaction is read-only, whether the fence table is missing, and the session ID. It's null if those errors
     /// don't abort a transaction in this database.
     /// </summary>
-    public string? FindObstacles { get; init; }
+    public string? TableAccessQuery { get; init; }
 
     /// <summary>Gets statements that restart a new transaction with the database server's default isolation level, which the driver has overridden.</summary>
     public string? BeginWithDefaults { get; init; }
 
-    /// <summary>Makes a transaction that hasn't written read-only. Null if a query can't write in this database.</summary>
+    /// <summary>Gets statements that make a transaction read-only before it has written. It's null if a query can't write in this database.</summary>
     public string? MakeReadOnly { get; init; }
 
-    /// <summary>The isolation levels at which a transaction doesn't see what others have committed since its first read.</summary>
+    /// <summary>Gets the isolation levels at which a transaction doesn't see what others have committed since its first read.</summary>
     public IReadOnlyList<IsolationLevel> SnapshotLevels { get; init; } = [];
 
     /// <summary>
@@ -100,10 +102,13 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     /// <summary>Gets whether the driver silently continues with autocommit after a deadlock or an implicit commit.</summary>
     public bool EndsTransactionsUnnoticed { get; init; }
 
+    /// <summary>Gets whether the database supports <c>RELEASE SAVEPOINT</c>.</summary>
     public bool ReleasesSavepoints { get; init; } = true;
 
+    /// <summary>Gets whether a transaction that writes blocks all other writers of the database.</summary>
     public bool HasOneWriter { get; init; }
 
+    /// <summary>Gets whether the driver enlists its connections in a <c>TransactionScope</c>.</summary>
     public bool JoinsScopes { get; init; } = true;
 
     /// <summary>Returns the description of an EF Core database provider.</summary>
@@ -126,6 +131,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
 /// <summary>Describes the column types of the two tables in one database.</summary>
 internal sealed record ColumnTypes(string Key, string Token, string LeaseId, string Time, string Request, string Response)
 {
+    /// <summary>Gets whether lock names and lease IDs are stored as bytes instead of text.</summary>
     public bool HasBinaryNames { get; init; }
 
     public string? KeyCollation { get; init; }

@@ -12,7 +12,8 @@ namespace RedisLocking.EntityFrameworkCore.Tables;
 /// <summary>Provides the fence table and the response table of a model, with the names that its migrations use.</summary>
 internal sealed class LockingTables
 {
-    public const string FenceEntity = "RedisLocking.Fence", ResponseEntity = "RedisLocking.Answer";
+    public const string FenceEntity = "RedisLocking.Fence";
+    public const string ResponseEntity = "RedisLocking.Answer";
 
     private static readonly ConditionalWeakTable<IModel, LockingTables> ByModel = [];
 
@@ -42,7 +43,7 @@ internal sealed class LockingTables
 
     public SqlAnswerStore CreateResponseStore(DbConnection open) => new(open, Responses);
 
-    /// <summary>Whether a statement has failed because its table is missing or has other columns.</summary>
+    /// <summary>Determines whether a statement has failed because its table is missing or has other columns.</summary>
     public bool IsMissingTable(InvalidOperationException failure) =>
         failure.InnerException is DbException cause && Fences.Database!.IsMissingOrInvalidTable(cause);
 
@@ -90,6 +91,7 @@ internal sealed class LockingTables
         var delimited = sql.DelimitIdentifier(table, schema);
 
         // A provider that doesn't support schemas omits the schema from the delimited name.
-        return new TableName(delimited, delimited == sql.DelimitIdentifier(table) ? "" : schema ?? "", table);
+        var hasSchema = schema is not null && delimited != sql.DelimitIdentifier(table);
+        return new TableName(delimited, hasSchema ? schema! : "", table);
     }
 }

@@ -40,19 +40,19 @@ public static class LockingTablesModelBuilderExtensions
         var types = DatabaseProvider.Get(provider?.GetType().Assembly.GetName().Name).Types;
         var textType = types.HasBinaryNames ? typeof(byte[]) : typeof(string);
 
-        var fence = Table(LockingTables.FenceEntity, fenceTable, "resource");
-        Column(fence, textType, "lease_id", types.LeaseId).UseCollation(types.LeaseIdCollation);
-        var guardedAt = Column(fence, typeof(DateTime), "guarded_at", types.Time);
+        var fence = AddTable(LockingTables.FenceEntity, fenceTable, "resource");
+        AddColumn(fence, textType, "lease_id", types.LeaseId).UseCollation(types.LeaseIdCollation);
+        var guardedAt = AddColumn(fence, typeof(DateTime), "guarded_at", types.Time);
         if (types.GuardedAtDefault is { } now)
             guardedAt.HasDefaultValueSql(now);
 
-        var responses = Table(LockingTables.ResponseEntity, answersTable, "name");
-        Column(responses, typeof(byte[]), "request", types.Request);
-        Column(responses, typeof(byte[]), "answer", types.Response).IsRequired(false);
-        Column(responses, typeof(DateTime), "ends_at", types.Time);
+        var responses = AddTable(LockingTables.ResponseEntity, answersTable, "name");
+        AddColumn(responses, typeof(byte[]), "request", types.Request);
+        AddColumn(responses, typeof(byte[]), "answer", types.Response).IsRequired(false);
+        AddColumn(responses, typeof(DateTime), "ends_at", types.Time);
         return modelBuilder;
 
-        EntityTypeBuilder Table(string entity, string table, string key)
+        EntityTypeBuilder AddTable(string entity, string table, string key)
         {
             // A change-tracking proxy can't derive from a dictionary. With proxies, the entity type is a class without members, and the columns are shadow
             // properties.
@@ -61,14 +61,14 @@ public static class LockingTablesModelBuilderExtensions
             if (!hasProxies)
                 builder.HasChangeTrackingStrategy(ChangeTrackingStrategy.Snapshot);
             builder.ToTable(table, schema, mapping => mapping.ExcludeFromMigrations(excludeFromMigrations));
-            Column(builder, textType, key, types.Key).UseCollation(types.KeyCollation).ValueGeneratedNever();
-            Column(builder, typeof(long), "token", types.Token);
+            AddColumn(builder, textType, key, types.Key).UseCollation(types.KeyCollation).ValueGeneratedNever();
+            AddColumn(builder, typeof(long), "token", types.Token);
             builder.HasKey(key).HasName(types.PrimaryKeySuffix is { } suffix ? table + suffix : $"PK_{table}");
             return builder;
         }
     }
 
-    private static PropertyBuilder Column(EntityTypeBuilder table, Type type, string name, string columnType)
+    private static PropertyBuilder AddColumn(EntityTypeBuilder table, Type type, string name, string columnType)
     {
         var column = table.Metadata.IsPropertyBag ? table.IndexerProperty(type, name) : table.Property(type, name);
         column.HasColumnName(name).HasColumnType(columnType).IsRequired();

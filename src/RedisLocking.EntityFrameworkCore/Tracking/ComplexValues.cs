@@ -9,22 +9,38 @@ internal static class ComplexValues
     /// <summary>Returns whether both the current and the stored object have changed the same compared column, relative to the original object.</summary>
     public static bool HasConflict(IComplexProperty complex, object original, object current, object stored, Func<IPropertyBase, bool> isCompared)
     {
-        if (complex.ComplexType.IsMappedToJson()
-            || (complex.GetMemberValue(original), complex.GetMemberValue(current), complex.GetMemberValue(stored)) is not ({ } before, { } mine, { } theirs))
-            return !AreEqual(complex, original, current) && !AreEqual(complex, original, stored, isCompared);
+        if (complex.ComplexType.IsMappedToJson())
+            return HasConflictAsWhole();
+
+        var originalValue = complex.GetMemberValue(original);
+        var currentValue = complex.GetMemberValue(current);
+        var storedValue = complex.GetMemberValue(stored);
+        if (originalValue is null || currentValue is null || storedValue is null)
+            return HasConflictAsWhole();
 
         var hasConflictingColumn = complex.ComplexType.GetProperties()
-            .Any(property => isCompared(property) && !AreEqual(property, before, mine) && !AreEqual(property, before, theirs));
-        return hasConflictingColumn
-            || complex.ComplexType.GetComplexProperties().Any(inner => isCompared(inner) && HasConflict(inner, before, mine, theirs, isCompared));
+            .Where(property => isCompared(property))
+            .Any(property => !AreEqual(property, originalValue, currentValue) && !AreEqual(property, originalValue, storedValue));
+        if (hasConflictingColumn)
+            return true;
+
+        return complex.ComplexType.GetComplexProperties()
+            .Where(inner => isCompared(inner))
+            .Any(inner => HasConflict(inner, originalValue, currentValue, storedValue, isCompared));
+
+        bool HasConflictAsWhole() => !AreEqual(complex, original, current) && !AreEqual(complex, original, stored, isCompared);
     }
 
     private static bool AreEqual(IComplexProperty complex, object left, object right) => AreEqual(complex, left, right, isCompared: _ => true);
 
     private static bool AreEqual(IComplexProperty complex, object left, object right, Func<IPropertyBase, bool> isCompared)
     {
-        var (lefts, rights) = (complex.GetObjects(left), complex.GetObjects(right));
-        return lefts.Count == rights.Count && lefts.Zip(rights).All(pair =>
+        var leftValues = complex.GetObjects(left);
+        var rightValues = complex.GetObjects(right);
+        if (leftValues.Count != rightValues.Count)
+            return false;
+
+        return leftValues.Zip(rightValues).All(pair =>
             complex.ComplexType.GetProperties().All(property => !isCompared(property) || AreEqual(property, pair.First, pair.Second))
             && complex.ComplexType.GetComplexProperties().All(inner => !isCompared(inner) || AreEqual(inner, pair.First, pair.Second, isCompared)));
     }

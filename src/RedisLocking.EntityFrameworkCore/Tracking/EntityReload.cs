@@ -35,14 +35,18 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
     {
         var navigations = new LoadedNavigations(_context, entries);
         await DetachRawResultsAsync(entries, cancellationToken).ConfigureAwait(false);
-        var roots = await CompareAsync(entries.FindAll(entry => entry.State != EntityState.Detached), cancellationToken).ConfigureAwait(false);
+        var tracked = entries.FindAll(entry => entry.State != EntityState.Detached);
+        var roots = await CompareAsync(tracked, cancellationToken).ConfigureAwait(false);
         if (guard is not null)
             ThrowIfChangesAreLost(roots);
         Apply(roots);
 
         // Tracking queries add the owned objects that are new in the database.
         roots.RemoveAll(root => root.Entry.State == EntityState.Detached);
-        foreach (var ofType in roots.Where(root => root.Differences.HasNewObjects).GroupBy(root => root.Entry.Metadata, root => RowKey.From(root.Entry)))
+        var keysByType = roots
+            .Where(root => root.Differences.HasNewObjects)
+            .GroupBy(root => root.Entry.Metadata, root => RowKey.From(root.Entry));
+        foreach (var ofType in keysByType)
         {
             var query = new RowQuery(_context, ofType.Key) { Tracks = true, IgnoresFilters = true };
             await query.ReadAsync(ofType.Key.FindPrimaryKey()!.Properties, ofType, additionalValues: [], cancellationToken).ConfigureAwait(false);
@@ -54,21 +58,24 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         UpdateHistory(entries);
     }
 
+    /// <summary>Returns the loaded, unchanged entities that a reload would update or detach, without modifying them.</summary>
     public async Task<List<EntityEntry>> FindOutdatedAsync(IEnumerable<EntityEntry> entries, CancellationToken cancellationToken)
     {
         List<EntityEntry> loaded = [];
         foreach (var root in entries.Where(entry => !entry.Metadata.IsOwned() && !history.IsAttached(entry)).ToList())
         {
-            if (root.WithOwned().All(entry => entry.State == EntityState.Unchanged)
-                && await history.Sources.ExistsAsync(root.Metadata, cancellationToken).ConfigureAwait(false))
-            {
+            var isUnchanged = root.WithOwned().All(entry => entry.State == EntityState.Unchanged);
+            if (!isUnchanged)
+                continue;
+
+            var canReload = await history.Sources.ExistsAsync(root.Metadata, cancellationToken).ConfigureAwait(false);
+            if (canReload)
                 loaded.AddRange(root.WithOwned());
-            }
         }
 
         var roots = await CompareAsync(loaded, cancellationToken).ConfigureAwait(false);
-        return [.. roots.Where(root => root.IsHidden || root.Differences.Deleted.Count > 0 || root.Differences.Values.Exists(IsExternalChange))
-            .Select(root => root.Entry)];
+        var outdated = roots.Where(root => root.IsHidden || root.Differences.Deleted.Count > 0 || root.Differences.Values.Exists(IsExternalChange));
+        return [.. outdated.Select(root => root.Entry)];
     }
 
     // Entities that only describe a raw SQL result can't be reloaded. If they remained tracked, the application's next raw query would return their old
@@ -77,7 +84,8 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
     {
         foreach (var ofType in entries.Where(entry => !entry.Metadata.IsOwned()).GroupBy(entry => entry.Metadata))
         {
-            if (await history.Sources.ExistsAsync(ofType.Key, cancellationToken).ConfigureAwait(false))
+            var canReload = await history.Sources.ExistsAsync(ofType.Key, cancellationToken).ConfigureAwait(false);
+            if (canReload)
                 continue;
 
             foreach (var entry in ofType.SelectMany(entry => entry.WithOwned().Reverse()).ToList())
@@ -91,37 +99,47 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         await _rows.ReadWithFiltersAsync(roots, cancellationToken).ConfigureAwait(false);
         await _rows.ReadAsync(entries.Where(entry => RowDifferences.HasSeparateRow(entry.Metadata)), cancellationToken).ConfigureAwait(false);
 
-        var loadedOwned = guard is { DetectsChanges: false } ? RowDifferences.ByOwner(entries) : null;
+        var loadedOwned = guard is { DetectsChanges: false } ? RowDifferences.GroupByOwner(entries) : null;
         return roots.ConvertAll(entry =>
         {
             var differences = new RowDifferences(_rows, guard is null ? null : history.Values, loadedOwned);
             differences.Find(entry, _rows.Find(entry));
 
             // The database might have rounded or reordered a value that this transaction saved. That difference must not discard a later change to the value.
-            differences.Values.RemoveAll(value => IsSaved(value.Entry, value.Member) && IsChangedInside(value.Entry, value.Member));
+            differences.Values.RemoveAll(value => IsSaved(value.Entry, value.Member) && IsChangedInPlace(value.Entry, value.Member));
             return new Root(entry, differences, IsNewlyHidden(entry, differences));
         });
     }
 
     // Detects a row that a query filter now hides, because Find would otherwise return an entity that has since been soft-deleted. An entity remains tracked
     // if it was already hidden, or if the application itself has hidden it.
-    private bool IsNewlyHidden(EntityEntry entry, RowDifferences differences) =>
-        _rows.PassesFilters(entry) == false && (guard is not null || !history.Filters.WasHidden(entry))
-        && (history.Filters.ShouldStillPass(entry) || differences.Values.Exists(IsExternalChange));
+    private bool IsNewlyHidden(EntityEntry entry, RowDifferences differences)
+    {
+        if (!_rows.TryGetFilterResult(entry, out var passesFilters) || passesFilters)
+            return false;
+        if (guard is null && history.Filters.WasHidden(entry))
+            return false;
+
+        return history.Filters.ShouldStillPass(entry) || differences.Values.Exists(IsExternalChange);
+    }
 
     private bool IsExternalChange((EntityEntry Entry, IPropertyBase Member, object? Stored) value) =>
-        !IsSaved(value.Entry, value.Member) && value.Member.Scalars(value.Stored).All(scalar => ValueSnapshot.IsComparable(scalar.Property, scalar.Value));
+        !IsSaved(value.Entry, value.Member) && value.Member.GetScalars(value.Stored).All(scalar => ValueSnapshot.IsComparable(scalar.Property, scalar.Value));
 
     private bool IsSaved(EntityEntry entry, IPropertyBase member) => guard?.Saved.Contains(entry, member) == true;
 
-    private bool IsChangedInside(EntityEntry entry, IPropertyBase member) =>
-        member.Scalars(entry.Member(member).CurrentValue).Any(scalar => history.Values.IsChangedInPlace(scalar.Property, scalar.Value));
+    private bool IsChangedInPlace(EntityEntry entry, IPropertyBase member) =>
+        member.GetScalars(entry.Member(member).CurrentValue).Any(scalar => history.Values.IsChangedInPlace(scalar.Property, scalar.Value));
 
     // An undetected change is preserved unless the database value has also changed. In that case, one of the two changes would be lost.
     private void ThrowIfChangesAreLost(List<Root> roots)
     {
-        var lost = roots.SelectMany(root => root.Differences.Values).Where(value => IsChangedInside(value.Entry, value.Member))
-            .Select(value => $"{value.Entry.Metadata.ShortName()}.{value.Member.Name}").Distinct(StringComparer.Ordinal).ToList();
+        var lost = roots
+            .SelectMany(root => root.Differences.Values)
+            .Where(value => IsChangedInPlace(value.Entry, value.Member))
+            .Select(value => $"{value.Entry.Metadata.ShortName()}.{value.Member.Name}")
+            .Distinct(StringComparer.Ordinal)
+            .ToList();
         if (!guard!.DetectsChanges)
         {
             DetectChanges(roots);
@@ -151,7 +169,8 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
                     history.Lost.OnReplaced(entry, member, guard.IsFirst);
             }
 
-            differences.Deleted.ForEach(Detach);
+            foreach (var deleted in differences.Deleted)
+                Detach(deleted);
             if (isHidden)
                 Detach(root);
         }
@@ -163,11 +182,17 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         _context.ChangeTracker.AcceptAllChanges();
     }
 
-    private static void Accept(PropertyEntry property) => (property.OriginalValue, property.IsModified) = (property.CurrentValue, false);
+    private static void Accept(PropertyEntry property)
+    {
+        property.OriginalValue = property.CurrentValue;
+        property.IsModified = false;
+    }
 
-    // Such a property can be replaced without running change detection on the rest of its entity.
+    // An unchanged scalar property that isn't a foreign key can be replaced without running change detection on the rest of its entity.
     private static bool CanReplaceIndependently(EntityEntry entry, IPropertyBase member) =>
-        member is IProperty property && !property.IsForeignKey() && entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot
+        member is IProperty property
+        && !property.IsForeignKey()
+        && entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot
         && property.GetValueComparer().Equals(entry.Property(property).OriginalValue, entry.Property(property).CurrentValue);
 
     // Only the reloaded entries are examined, so that undetected changes in other entries remain undetected.
@@ -175,8 +200,12 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
     {
         foreach (var (root, differences, isHidden) in roots)
         {
-            var changed = differences.Values.Where(value => !CanReplaceIndependently(value.Entry, value.Member)).Select(value => value.Entry);
-            var entries = changed.Concat(differences.Deleted).Concat(differences.Owners).Concat(isHidden ? [root] : []);
+            var entries = differences.Values
+                .Where(value => !CanReplaceIndependently(value.Entry, value.Member))
+                .Select(value => value.Entry)
+                .Concat(differences.Deleted)
+                .Concat(differences.Owners)
+                .Concat(isHidden ? [root] : []);
             foreach (var entry in entries.Where(entry => entry.State != EntityState.Detached))
                 entry.DetectChanges();
         }
@@ -193,7 +222,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
             }
 
             history.OnReloaded(entry, keepsChanges: guard is not null);
-            if (_rows.PassesFilters(entry) is { } passes && (!passes || history.ObservesCommands))
+            if (_rows.TryGetFilterResult(entry, out var passes) && (!passes || history.ObservesCommands))
                 history.Filters.RecordResult(entry, passes);
             else
                 history.Filters.Forget(entry);
@@ -206,5 +235,6 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
     /// <param name="DetectsChanges">The application's <see cref="ChangeTracker.AutoDetectChangesEnabled"/>.</param>
     public sealed record Guard(SavedMembers Saved, bool IsFirst, bool DetectsChanges);
 
+    /// <summary>Represents an entity that isn't owned, its differences from the database, and whether a query filter now hides it.</summary>
     private sealed record Root(EntityEntry Entry, RowDifferences Differences, bool IsHidden);
 }

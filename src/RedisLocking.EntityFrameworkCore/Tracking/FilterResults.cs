@@ -36,7 +36,7 @@ internal sealed class FilterResults(IModel model)
 
     public void Forget(EntityEntry entry) => _results.Remove(entry.Entity);
 
-    /// <summary>Call this when the application modifies an entity, because that change might hide its row.</summary>
+    /// <summary>Forgets that a modified entity has passed the filters, because the application's change might hide its row.</summary>
     public void OnModified(EntityEntry entry)
     {
         if (!WasHidden(entry))

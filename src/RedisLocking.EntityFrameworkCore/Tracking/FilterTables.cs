@@ -14,16 +14,24 @@ internal static class FilterTables
 
     /// <summary>Returns the tables for each root entity type whose filters read other rows.</summary>
     public static Dictionary<IEntityType, string[]> Find(IModel model) => ByModel.GetValue(model, static model => model.GetEntityTypes()
-        .Where(type => type.BaseType is null).Select(type => (Type: type, Tables: Find(type))).Where(filter => filter.Tables.Length > 0).ToDictionary());
+        .Where(type => type.BaseType is null)
+        .Select(type => (Type: type, Tables: Find(type)))
+        .Where(filter => filter.Tables.Length > 0)
+        .ToDictionary());
 
     private static string[] Find(IEntityType type)
     {
         var finder = new TypeFinder(type.Model);
         finder.VisitFiltersOf(type);
-        var types = finder.Types.SelectMany(read => read.GetDerivedTypesInclusive());
-        return [.. types.Select(read => read.GetTableName() ?? read.GetViewName()).OfType<string>().Distinct(StringComparer.Ordinal)];
+        var tables = finder.Types
+            .SelectMany(read => read.GetDerivedTypesInclusive())
+            .Select(read => read.GetTableName() ?? read.GetViewName())
+            .OfType<string>()
+            .Distinct(StringComparer.Ordinal);
+        return [.. tables];
     }
 
+    /// <summary>Collects the entity types that a filter reads, including those that their own filters read.</summary>
     private sealed class TypeFinder(IModel model) : ExpressionVisitor
     {
         public HashSet<IEntityType> Types { get; } = [];

@@ -7,7 +7,7 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// <summary>Restores owned collections in a JSON column. The next save writes such an array as it is in memory, so its order must match the database.</summary>
 internal static class JsonArrays
 {
-    public static bool Includes(INavigation navigation) => navigation.IsCollection && navigation.TargetEntityType.IsMappedToJson();
+    public static bool IsJsonArray(INavigation navigation) => navigation.IsCollection && navigation.TargetEntityType.IsMappedToJson();
 
     // The last part of an element's key is its one-based position in the array.
     public static int GetIndex(EntityEntry element) => (int)element.Property(element.Metadata.FindPrimaryKey()!.Properties[^1]).CurrentValue! - 1;
@@ -16,7 +16,7 @@ internal static class JsonArrays
     /// <exception cref="InvalidOperationException">An array differs from that of the stored copy.</exception>
     public static void Restore(EntityEntry owner, object storedOwner)
     {
-        foreach (var navigation in owner.Ownerships().Where(navigation => navigation.TargetEntityType.IsMappedToJson()))
+        foreach (var navigation in owner.GetOwnedNavigations().Where(navigation => navigation.TargetEntityType.IsMappedToJson()))
         {
             var tracked = navigation.GetObjects(owner.Entity).ConvertAll(owner.Context.Entry);
             var stored = navigation.GetObjects(storedOwner);

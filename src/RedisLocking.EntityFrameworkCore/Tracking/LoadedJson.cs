@@ -29,14 +29,19 @@ internal sealed class LoadedJson(DbContext context, SavedMembers saved, LoadedVa
     public bool IsAsLoaded(EntityEntry owner, INavigation navigation, object storedOwner)
     {
         var ownership = navigation.ForeignKey;
-        var loaded = _loaded[navigation.TargetEntityType].Where(owned => owner.HasKey(ownership.PrincipalKey, owned, ownership.Properties))
-            .OrderBy(owned => navigation.IsCollection ? JsonArrays.GetIndex(owned) : 0).ToList();
+        var loaded = _loaded[navigation.TargetEntityType]
+            .Where(owned => owner.HasKey(ownership.PrincipalKey, owned, ownership.Properties))
+            .OrderBy(owned => navigation.IsCollection ? JsonArrays.GetIndex(owned) : 0)
+            .ToList();
         var stored = navigation.GetObjects(storedOwner);
         return loaded.Count == stored.Count && loaded.Zip(stored).All(pair => IsAsLoaded(pair.First, pair.Second));
     }
 
-    private bool IsAsLoaded(EntityEntry owned, object stored) =>
-        owned.Properties.All(property => property.Metadata.IsShadowProperty() || saved.Contains(owned, property.Metadata)
-            || values.WasLoadedAs(property, property.Metadata.GetMemberValue(stored)))
-        && owned.Ownerships().All(inner => IsAsLoaded(owned, inner, stored));
+    private bool IsAsLoaded(EntityEntry owned, object stored)
+    {
+        var hasLoadedValues = owned.Properties
+            .Where(property => !property.Metadata.IsShadowProperty() && !saved.Contains(owned, property.Metadata))
+            .All(property => values.WasLoadedAs(property, property.Metadata.GetMemberValue(stored)));
+        return hasLoadedValues && owned.GetOwnedNavigations().All(inner => IsAsLoaded(owned, inner, stored));
+    }
 }

@@ -17,6 +17,7 @@ internal sealed class LoadedValues
     private readonly ConditionalWeakTable<object, Dictionary<IProperty, object?>> _originalsByEntity = [];
     private List<(object Value, ValueSnapshot Snapshot)> _saving = [];
 
+    /// <summary>Determines whether an entity type has a value whose in-place changes EF Core might not detect.</summary>
     public static bool CanHideChanges(IEntityType type) => GetMembers(type).Length > 0;
 
     /// <summary>Takes a snapshot of each value whose in-place changes EF Core wouldn't detect.</summary>
@@ -34,6 +35,7 @@ internal sealed class LoadedValues
         }
     }
 
+    /// <summary>Stores the current values as the original ones if the entity's change tracking strategy retains none.</summary>
     public void RememberOriginals(EntityEntry entry)
     {
         if (LacksOriginals(entry))
@@ -67,14 +69,14 @@ internal sealed class LoadedValues
     private static object? CreateSnapshot(PropertyEntry property) => property.Metadata.GetValueComparer().Snapshot(property.CurrentValue);
 
     private static IPropertyBase[] GetMembers(IEntityType type) =>
-        MembersThatHideChanges.GetValue(type, static type => [.. type.ValueMembers().Where(CanHideChanges)]);
+        MembersThatHideChanges.GetValue(type, static type => [.. type.GetValueMembers().Where(CanHideChanges)]);
 
     private static bool CanHideChanges(IPropertyBase member) =>
-        member is IComplexProperty complex ? complex.ComplexType.ValueMembers().Any(CanHideChanges) : ValueSnapshot.CanHideChanges((IProperty)member);
+        member is IComplexProperty complex ? complex.ComplexType.GetValueMembers().Any(CanHideChanges) : ValueSnapshot.CanHideChanges((IProperty)member);
 
     private static IEnumerable<(object Value, ValueSnapshot Snapshot)> GetContents(EntityEntry entry, IEnumerable<IPropertyBase> members)
     {
-        foreach (var (property, value) in members.SelectMany(member => member.Scalars(entry.Member(member).CurrentValue)))
+        foreach (var (property, value) in members.SelectMany(member => member.GetScalars(entry.Member(member).CurrentValue)))
         {
             if (value is null || !ValueSnapshot.CanHideChanges(property))
                 continue;

@@ -33,14 +33,17 @@ internal sealed class LostChanges(LoadedValues values)
     /// <summary>
     /// Returns a description of each change that a save of these entries would lose. Each is reported only once, so that the context remains usable.
     /// </summary>
-    public List<string> Take(List<EntityEntry> entries)
+    public List<string> TakeDescriptions(List<EntityEntry> entries)
     {
         if (IsEmpty)
             return [];
 
-        var tracked = entries.DistinctBy(entry => entry.Entity, ReferenceEqualityComparer.Instance)
+        var tracked = entries
+            .DistinctBy(entry => entry.Entity, ReferenceEqualityComparer.Instance)
             .ToDictionary(entry => entry.Entity, ReferenceEqualityComparer.Instance);
-        return [.. TakeDetached(tracked).Concat(TakeReplaced(tracked)).Distinct(StringComparer.Ordinal)];
+        var detached = TakeDetached(tracked);
+        var replaced = TakeReplaced(tracked);
+        return [.. detached.Union(replaced, StringComparer.Ordinal)];
     }
 
     private static string Describe(DetachedEntity detached) =>
@@ -61,16 +64,23 @@ internal sealed class LostChanges(LoadedValues values)
 
     // Add also inserts each untracked entity that the new entity references, which would recreate a deleted row. A retry that adds its own entities again
     // does so intentionally.
-    private bool IsInsertedAgain(DetachedEntity detached, EntityEntry entry, IEnumerable<EntityEntry> entries) =>
-        entry.State == EntityState.Added && !detached.WasAdded && !entry.Metadata.IsOwned()
-        && entries.Where(other => other.State == EntityState.Added && !other.Metadata.IsOwned() && !_detached.ContainsKey(other.Entity))
+    private bool IsInsertedAgain(DetachedEntity detached, EntityEntry entry, IEnumerable<EntityEntry> entries)
+    {
+        if (entry.State != EntityState.Added || detached.WasAdded || entry.Metadata.IsOwned())
+            return false;
+
+        return entries
+            .Where(other => other.State == EntityState.Added && !other.Metadata.IsOwned() && !_detached.ContainsKey(other.Entity))
             .SelectMany(other => GetNavigations(other.Metadata).SelectMany(navigation => navigation.GetObjects(other.Entity)))
             .Contains(detached.Entity, ReferenceEqualityComparer.Instance);
+    }
 
     private List<string> TakeReplaced(Dictionary<object, EntityEntry> tracked)
     {
         _replaced.RemoveAll(replaced => !tracked.ContainsKey(replaced.Entity) && !_detached.ContainsKey(replaced.Entity));
-        var marked = _replaced.Where(replaced => tracked.GetValueOrDefault(replaced.Entity)?.Member(replaced.Stored.Member).IsModified == true).ToHashSet();
+        var marked = _replaced
+            .Where(replaced => tracked.TryGetValue(replaced.Entity, out var entry) && entry.Member(replaced.Stored.Member).IsModified)
+            .ToHashSet();
         _replaced.RemoveAll(marked.Contains);
         return
         [
@@ -91,13 +101,13 @@ internal sealed class LostChanges(LoadedValues values)
     private sealed class MemberSnapshot(IPropertyBase member, object entity)
     {
         private readonly List<ValueSnapshot> _values =
-            [.. member.Scalars(member.GetMemberValue(entity)).Select(scalar => new ValueSnapshot(scalar.Property, scalar.Value))];
+            [.. member.GetScalars(member.GetMemberValue(entity)).Select(scalar => new ValueSnapshot(scalar.Property, scalar.Value))];
 
         public IPropertyBase Member => member;
 
         public bool Matches(object current)
         {
-            var scalars = member.Scalars(member.GetMemberValue(current)).ToList();
+            var scalars = member.GetScalars(member.GetMemberValue(current)).ToList();
             return scalars.Count == _values.Count
                 && scalars.Zip(_values).All(pair => pair.First.Property == pair.Second.Property && pair.Second.Matches(pair.First.Value));
         }
@@ -123,7 +133,7 @@ internal sealed class LostChanges(LoadedValues values)
             Entity = entity;
             Type = type;
             WasAdded = wasAdded;
-            _members = [.. type.ValueMembers().Where(member => !member.IsShadowProperty()).Select(member => new MemberSnapshot(member, entity))];
+            _members = [.. type.GetValueMembers().Where(member => !member.IsShadowProperty()).Select(member => new MemberSnapshot(member, entity))];
             var navigations = GetNavigations(type);
             _related = [.. navigations.Select(navigation => (navigation, navigation.GetObjects(entity).ToHashSet(ReferenceEqualityComparer.Instance)))];
         }

@@ -13,10 +13,10 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// </summary>
 internal sealed class QueryTags : IQueryExpressionInterceptor
 {
-    /// <summary>The query contains raw SQL, such as <c>SqlQuery("SELECT buy()").SingleAsync()</c>, so it can write.</summary>
+    /// <summary>The tag of a query that can write, because it contains raw SQL such as <c>SqlQuery("SELECT buy()").SingleAsync()</c>.</summary>
     public const string RawSql = "RedisLocking: raw SQL";
 
-    /// <summary>The query ignores filters, in a model where a filter reads other rows.</summary>
+    /// <summary>The tag of a query that ignores filters, in a model where a filter reads other rows.</summary>
     public const string IgnoresFilters = "RedisLocking: IgnoreQueryFilters";
 
     private static readonly Type Extensions = typeof(EntityFrameworkQueryableExtensions);
@@ -33,23 +33,28 @@ internal sealed class QueryTags : IQueryExpressionInterceptor
         return true;
     }
 
-    public Expression QueryCompilationStarting(Expression queryExpression, QueryExpressionEventData eventData) =>
-        new Tagger(tagsFilters: eventData.Context is { } context && FilterTables.Find(context.Model).Count > 0).Visit(queryExpression);
+    public Expression QueryCompilationStarting(Expression queryExpression, QueryExpressionEventData eventData)
+    {
+        var filtersReadOtherRows = eventData.Context is { } context && FilterTables.Find(context.Model).Count > 0;
+        return new Tagger(tagsFilters: filtersReadOtherRows).Visit(queryExpression);
+    }
 
     private sealed class Tagger(bool tagsFilters) : ExpressionVisitor
     {
         // The root expression types of FromSql and SqlQuery are internal, so they are matched by name.
         protected override Expression VisitExtension(Expression node) =>
             node is QueryRootExpression root && root.GetType().Name.EndsWith("SqlQueryRootExpression", StringComparison.Ordinal)
-                ? Tagged(root, root.ElementType, RawSql)
+                ? AddTag(root, root.ElementType, RawSql)
                 : node;
 
-        protected override Expression VisitMethodCall(MethodCallExpression node) =>
-            tagsFilters && node.Method.DeclaringType == Extensions && node.Method.Name == nameof(EntityFrameworkQueryableExtensions.IgnoreQueryFilters)
-                ? Tagged(base.VisitMethodCall(node), node.Method.GetGenericArguments()[0], IgnoresFilters)
-                : base.VisitMethodCall(node);
+        protected override Expression VisitMethodCall(MethodCallExpression node)
+        {
+            var visited = base.VisitMethodCall(node);
+            var ignoresFilters = node.Method.DeclaringType == Extensions && node.Method.Name == nameof(EntityFrameworkQueryableExtensions.IgnoreQueryFilters);
+            return tagsFilters && ignoresFilters ? AddTag(visited, node.Method.GetGenericArguments()[0], IgnoresFilters) : visited;
+        }
 
-        private static MethodCallExpression Tagged(Expression query, Type element, string tag) =>
+        private static MethodCallExpression AddTag(Expression query, Type element, string tag) =>
             Expression.Call(Extensions, nameof(EntityFrameworkQueryableExtensions.TagWith), [element], query, Expression.Constant(tag));
     }
 }

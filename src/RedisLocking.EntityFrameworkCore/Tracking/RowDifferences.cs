@@ -28,16 +28,23 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
     /// Returns whether an owned type must be queried separately. The untracked copy of its owner has no shadow values, and the key of a collection element in
     /// a table is usually a shadow property.
     /// </summary>
-    public static bool HasSeparateRow(IEntityType type) => type.FindOwnership() is { } ownership && !type.IsMappedToJson()
-        && (!ownership.IsUnique || type.GetProperties().Any(property => property.IsShadowProperty() && !property.IsPrimaryKey()));
+    public static bool HasSeparateRow(IEntityType type)
+    {
+        if (type.FindOwnership() is not { } ownership || type.IsMappedToJson())
+            return false;
 
-    public static ILookup<(IEntityType Type, RowKey Owner), EntityEntry> ByOwner(IEnumerable<EntityEntry> entries) =>
+        var isCollectionElement = !ownership.IsUnique;
+        return isCollectionElement || type.GetProperties().Any(property => property.IsShadowProperty() && !property.IsPrimaryKey());
+    }
+
+    public static ILookup<(IEntityType Type, RowKey Owner), EntityEntry> GroupByOwner(IEnumerable<EntityEntry> entries) =>
         entries.Where(entry => entry.Metadata.IsOwned()).ToLookup(owned =>
         {
             var ownership = owned.Metadata.FindOwnership()!;
             return (owned.Metadata, RowKey.From(owned, ownership.Properties) with { Properties = ownership.PrincipalKey.Properties });
         });
 
+    /// <summary>Collects the differences between an entry, including its owned objects, and its row. The row is null if it was deleted.</summary>
     public void Find(EntityEntry entry, StoredRow? row)
     {
         if (row is null)
@@ -50,13 +57,18 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
         foreach (var property in entry.Properties.Where(property => !property.Metadata.IsPrimaryKey() && row.Has(property.Metadata)))
         {
             var stored = row.GetValue(property.Metadata);
-            if (!AreEqual((property.Metadata, hasOriginals ? property.OriginalValue : property.CurrentValue), stored))
+            var loaded = hasOriginals ? property.OriginalValue : property.CurrentValue;
+            if (!AreEqual((property.Metadata, loaded), stored))
                 Values.Add((entry, property.Metadata, stored));
         }
 
         foreach (var complex in entry.Metadata.GetComplexProperties())
-            Compare(entry, complex, complex.GetMemberValue(hasOriginals ? entry.OriginalValues.ToObject() : entry.Entity), complex.GetMemberValue(row.Entity));
-        foreach (var navigation in entry.Ownerships())
+        {
+            var loadedEntity = hasOriginals ? entry.OriginalValues.ToObject() : entry.Entity;
+            Compare(entry, complex, complex.GetMemberValue(loadedEntity), complex.GetMemberValue(row.Entity));
+        }
+
+        foreach (var navigation in entry.GetOwnedNavigations())
             FindInOwned(entry, navigation, navigation.GetObjects(row.Entity));
     }
 
@@ -64,8 +76,8 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
 
     private void Compare(EntityEntry entry, IComplexProperty member, object? loaded, object? stored)
     {
-        var loadedScalars = member.Scalars(loaded).ToList();
-        var storedScalars = member.Scalars(stored).ToList();
+        var loadedScalars = member.GetScalars(loaded).ToList();
+        var storedScalars = member.GetScalars(stored).ToList();
         var areEqual = loadedScalars.Count == storedScalars.Count
             && loadedScalars.Zip(storedScalars).All(pair => pair.First.Property == pair.Second.Property && AreEqual(pair.First, pair.Second.Value));
         if (!areEqual)
@@ -77,17 +89,21 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
 
     private void FindInOwned(EntityEntry owner, INavigation navigation, List<object> stored)
     {
-        var objects = loadedOwned?[(navigation.TargetEntityType, RowKey.From(owner, navigation.ForeignKey.PrincipalKey.Properties))].ToList()
-            ?? navigation.GetObjects(owner.Entity).ConvertAll(owner.Context.Entry);
+        var objects = loadedOwned is null
+            ? navigation.GetObjects(owner.Entity).ConvertAll(owner.Context.Entry)
+            : [.. loadedOwned[(navigation.TargetEntityType, RowKey.From(owner, navigation.ForeignKey.PrincipalKey.Properties))]];
+        var isJsonArray = JsonArrays.IsJsonArray(navigation);
         var found = 0;
         var isInOrder = true;
         foreach (var (index, owned) in objects.Index())
         {
-            var position = JsonArrays.Includes(navigation) ? JsonArrays.GetIndex(owned) : 0;
+            var position = isJsonArray ? JsonArrays.GetIndex(owned) : 0;
             var row = HasSeparateRow(owned.Metadata) ? rows.Find(owned) : FindCopy(stored, position);
             Find(owned, row);
-            found += row is null ? 0 : 1;
-            isInOrder &= loadedOwned is not null || !JsonArrays.Includes(navigation) || position == index;
+            if (row is not null)
+                found++;
+            if (isJsonArray && loadedOwned is null && position != index)
+                isInOrder = false;
         }
 
         HasNewObjects |= found < stored.Count;

@@ -12,9 +12,11 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 internal sealed class RowQuery(DbContext context, IEntityType type)
 {
     // SQL Server allows 2,100 parameters, and SQLite allows a chain of 1,000 operators.
-    private const int MaxParameters = 2000, MaxListLength = 1000, MaxAlternatives = 512;
+    private const int MaxParameters = 2000;
+    private const int MaxListLength = 1000;
+    private const int MaxAlternatives = 512;
 
-    private static readonly MethodInfo SetMethod = typeof(RowQuery).GetMethod(nameof(Set), BindingFlags.Instance | BindingFlags.NonPublic)!;
+    private static readonly MethodInfo SetMethod = typeof(RowQuery).GetMethod(nameof(GetSet), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
     public bool Tracks { get; init; }
 
@@ -25,10 +27,12 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
     public ParameterExpression Row { get; } = Expression.Parameter(type.ClrType);
 
     /// <summary>Returns an expression that reads a property as nullable, because an owned object might be missing.</summary>
-    public Expression Read(IProperty property) => Member(
-        Row, property, property.ClrType.IsValueType && Nullable.GetUnderlyingType(property.ClrType) is null
-            ? typeof(Nullable<>).MakeGenericType(property.ClrType)
-            : property.ClrType);
+    public Expression Read(IProperty property)
+    {
+        var isNullable = !property.ClrType.IsValueType || Nullable.GetUnderlyingType(property.ClrType) is not null;
+        var nullableType = isNullable ? property.ClrType : typeof(Nullable<>).MakeGenericType(property.ClrType);
+        return Member(Row, property, nullableType);
+    }
 
     /// <summary>
     /// Returns an array for each row whose properties match one of the keys. Each array contains the entity, followed by the additional values.
@@ -46,7 +50,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         var link = navigation.Inverse.ForeignKey;
         var target = Expression.Parameter(navigation.TargetEntityType.ClrType);
         var isLinked = link.PrincipalKey.Properties.Zip(link.Properties, (key, foreign) => AreEqual(Member(target, key), Member(Row, foreign)));
-        var all = Source(navigation.TargetEntityType).Expression;
+        var all = GetSource(navigation.TargetEntityType).Expression;
         var linked = Call(nameof(Queryable.Where), [target.Type], all, Expression.Lambda(isLinked.Aggregate<Expression>(Expression.AndAlso), target));
         var targets = Expression.Lambda(Expression.GetFuncType(Row.Type, typeof(IEnumerable<>).MakeGenericType(target.Type)), linked, Row);
         var both = Expression.Lambda(ArrayOf([Row, target]), Row, target);
@@ -69,26 +73,43 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         Expression.Call(typeof(object), nameof(Equals), [], Expression.Convert(left, typeof(object)), Expression.Convert(right, typeof(object)));
 
     // EF Core turns a field access into a query parameter, so it compiles one query for all values.
-    private static MemberExpression Parameter(Type valueType, object? value) =>
-        Expression.Field(Expression.Constant(Activator.CreateInstance(typeof(StrongBox<>).MakeGenericType(valueType), [value])), nameof(StrongBox<>.Value));
+    private static MemberExpression Parameter(Type valueType, object? value)
+    {
+        var box = Activator.CreateInstance(typeof(StrongBox<>).MakeGenericType(valueType), [value]);
+        return Expression.Field(Expression.Constant(box), nameof(StrongBox<>.Value));
+    }
 
     // Builds a balanced tree, because EF Core visits expressions recursively.
-    private static Expression AnyOf(ReadOnlySpan<Expression> conditions) =>
-        conditions is [var single] ? single : Expression.OrElse(AnyOf(conditions[..(conditions.Length / 2)]), AnyOf(conditions[(conditions.Length / 2)..]));
+    private static Expression AnyOf(ReadOnlySpan<Expression> conditions)
+    {
+        if (conditions is [var single])
+            return single;
+
+        var middle = conditions.Length / 2;
+        return Expression.OrElse(AnyOf(conditions[..middle]), AnyOf(conditions[middle..]));
+    }
+
+    // Rounds down to a power of two, because IsOneOf pads each batch to the next one.
+    private static int GetMaxAlternatives(int parametersPerKey)
+    {
+        var maxKeys = (uint)(MaxParameters / parametersPerKey);
+        return Math.Min(MaxAlternatives, 1 << BitOperations.Log2(maxKeys));
+    }
 
     private async Task<List<object?[]>> RunAsync(
         IReadOnlyList<IProperty> properties, IEnumerable<RowKey> keys, Func<Expression, Expression> select, CancellationToken cancellationToken)
     {
         // A list requires a provider that can translate collection parameters of any type. Oracle's MySQL provider isn't known to do that.
         var usesList = properties.Count == 1 && context.Database.ProviderName != "MySql.EntityFrameworkCore";
-        var size = usesList ? MaxListLength : Math.Min(MaxAlternatives, 1 << BitOperations.Log2((uint)(MaxParameters / properties.Count)));
-        var source = Source(type);
+        var size = usesList ? MaxListLength : GetMaxAlternatives(properties.Count);
+        var source = GetSource(type);
         List<object?[]> rows = [];
         foreach (var batch in keys.Where(key => !key.Values.Contains(null)).Distinct().Chunk(size))
         {
             var hasKey = usesList && batch.Length > 1 ? IsInList(properties[0], batch) : IsOneOf(properties, batch);
             var query = select(Call(nameof(Queryable.Where), [type.ClrType], source.Expression, Expression.Lambda(hasKey, Row)));
-            rows.AddRange(await source.Provider.CreateQuery<object?[]>(query).ToListAsync(cancellationToken).ConfigureAwait(false));
+            var batchRows = await source.Provider.CreateQuery<object?[]>(query).ToListAsync(cancellationToken).ConfigureAwait(false);
+            rows.AddRange(batchRows);
         }
 
         return rows;
@@ -103,27 +124,34 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
     }
 
     // Keys are duplicated up to the next power of two, because EF Core compiles a separate query for each key count.
-    private Expression IsOneOf(IReadOnlyList<IProperty> properties, RowKey[] keys) =>
-        AnyOf([.. Enumerable.Range(0, (int)BitOperations.RoundUpToPowerOf2((uint)keys.Length)).Select(index => HasKey(properties, keys[index % keys.Length]))]);
+    private Expression IsOneOf(IReadOnlyList<IProperty> properties, RowKey[] keys)
+    {
+        var paddedCount = (int)BitOperations.RoundUpToPowerOf2((uint)keys.Length);
+        var conditions = Enumerable.Range(0, paddedCount).Select(index => HasKey(properties, keys[index % keys.Length]));
+        return AnyOf([.. conditions]);
+    }
 
     private Expression HasKey(IReadOnlyList<IProperty> properties, RowKey key) =>
         properties.Zip(key.Values, (property, value) => AreEqual(Member(Row, property), Parameter(property.ClrType, value)))
             .Aggregate<Expression>(Expression.AndAlso);
 
     // An owned type has no DbSet, so it's queried through its owner.
-    private IQueryable Source(IEntityType entityType)
+    private IQueryable GetSource(IEntityType entityType)
     {
         if (entityType.FindOwnership() is not { PrincipalToDependent: { } navigation } ownership)
-            return (IQueryable)SetMethod.MakeGenericMethod(entityType.ClrType).Invoke(this, BindingFlags.DoNotWrapExceptions, null, [entityType], null)!;
+        {
+            var getSet = SetMethod.MakeGenericMethod(entityType.ClrType);
+            return (IQueryable)getSet.Invoke(this, BindingFlags.DoNotWrapExceptions, binder: null, [entityType], culture: null)!;
+        }
 
-        var owners = Source(ownership.PrincipalEntityType);
+        var owners = GetSource(ownership.PrincipalEntityType);
         var owner = Expression.Parameter(owners.ElementType);
         var owned = Member(owner, navigation, navigation.IsCollection ? typeof(IEnumerable<>).MakeGenericType(entityType.ClrType) : entityType.ClrType);
         var method = navigation.IsCollection ? nameof(Queryable.SelectMany) : nameof(Queryable.Select);
         return owners.Provider.CreateQuery(Call(method, [owner.Type, entityType.ClrType], owners.Expression, Expression.Lambda(owned, owner)));
     }
 
-    private IQueryable<TEntity> Set<TEntity>(IEntityType entityType)
+    private IQueryable<TEntity> GetSet<TEntity>(IEntityType entityType)
         where TEntity : class
     {
         IQueryable<TEntity> set = entityType.HasSharedClrType ? context.Set<TEntity>(entityType.Name) : context.Set<TEntity>();

@@ -16,11 +16,16 @@ internal sealed class RowSources(DbContext context)
 
     public void MarkLoadedFromSql(IEntityType type) => _fromSql.Add(type);
 
+    /// <summary>Determines whether the entity type has a table, view, function or query from which its rows can be read.</summary>
     public async ValueTask<bool> ExistsAsync(IEntityType type, CancellationToken cancellationToken)
     {
-        if (!_found.Contains(type) && await FindAsync(type, cancellationToken).ConfigureAwait(false))
+        if (_found.Contains(type))
+            return true;
+
+        var exists = await FindAsync(type, cancellationToken).ConfigureAwait(false);
+        if (exists)
             _found.Add(type);
-        return _found.Contains(type);
+        return exists;
     }
 
     private async Task<bool> FindAsync(IEntityType type, CancellationToken cancellationToken)
@@ -30,7 +35,13 @@ internal sealed class RowSources(DbContext context)
         if (type.GetViewName() is { } view)
             return await IsInCatalogAsync(view, type.GetViewSchema(), cancellationToken).ConfigureAwait(false);
         if (type.GetTableName() is { } table)
-            return !_fromSql.Contains(type) || await IsInCatalogAsync(table, type.GetSchema(), cancellationToken).ConfigureAwait(false);
+        {
+            // The table is in doubt only if raw SQL has returned this type.
+            if (!_fromSql.Contains(type))
+                return true;
+
+            return await IsInCatalogAsync(table, type.GetSchema(), cancellationToken).ConfigureAwait(false);
+        }
 
         // With table-per-concrete-type mapping, an abstract type has no table.
         return type.GetDerivedTypes().Any(derived => (derived.GetTableName() ?? derived.GetViewName()) is not null);
@@ -39,7 +50,7 @@ internal sealed class RowSources(DbContext context)
     private async Task<bool> IsInCatalogAsync(string name, string? schema, CancellationToken cancellationToken)
     {
         var quoted = context.GetService<ISqlGenerationHelper>().DelimitIdentifier(name, schema);
-        FormattableString? count = context.Database.ProviderName switch
+        FormattableString? query = context.Database.ProviderName switch
         {
             "Npgsql.EntityFrameworkCore.PostgreSQL" => $"SELECT count(to_regclass({quoted})) AS \"Value\"",
             "Microsoft.EntityFrameworkCore.SqlServer" => $"SELECT COUNT_BIG(OBJECT_ID({quoted})) AS [Value]",
@@ -48,6 +59,10 @@ internal sealed class RowSources(DbContext context)
                 (FormattableString)$"SELECT count(*) AS `Value` FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = {name}",
             _ => null, // The MySQL providers interpret a schema differently.
         };
-        return count is null || await context.Database.SqlQuery<long>(count).SingleAsync(cancellationToken).ConfigureAwait(false) > 0;
+        if (query is null)
+            return true;
+
+        var count = await context.Database.SqlQuery<long>(query).SingleAsync(cancellationToken).ConfigureAwait(false);
+        return count > 0;
     }
 }

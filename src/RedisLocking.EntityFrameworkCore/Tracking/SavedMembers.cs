@@ -15,17 +15,24 @@ internal sealed class SavedMembers
 
     public void Add(SavedMembers other) => _members.UnionWith(other._members);
 
-    /// <summary>Whether all columns of the property are saved.</summary>
-    public bool Contains(EntityEntry entry, IPropertyBase property) =>
-        _members.Contains(new(entry.Entity, null)) || _members.Contains(new(entry.Entity, property))
-        || (property is IComplexProperty complex && complex.ComplexType.Columns().All(column => _members.Contains(new(entry.Entity, column))));
+    /// <summary>Determines whether all columns of the property are saved.</summary>
+    public bool Contains(EntityEntry entry, IPropertyBase property)
+    {
+        var wasInserted = _members.Contains(new(entry.Entity, Property: null));
+        if (wasInserted || _members.Contains(new(entry.Entity, property)))
+            return true;
+
+        return property is IComplexProperty complex && complex.ComplexType.GetColumnMembers().All(column => _members.Contains(new(entry.Entity, column)));
+    }
 
     public SavedMembers Copy() => new() { _members = [.. _members] };
 
     private static IEnumerable<Member> GetWrittenMembers(EntityEntry entry) => entry.State switch
     {
-        EntityState.Added => [new(entry.Entity, null)],
-        EntityState.Modified => entry.Metadata.Columns().Where(column => entry.Member(column).IsModified).Select(column => new Member(entry.Entity, column)),
+        EntityState.Added => [new(entry.Entity, Property: null)],
+        EntityState.Modified => entry.Metadata.GetColumnMembers()
+            .Where(column => entry.Member(column).IsModified)
+            .Select(column => new Member(entry.Entity, column)),
         _ => [],
     };
 

@@ -23,7 +23,11 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
     {
         var addedOrRemovedRoots = unsaved.Where(entry => entry.State != EntityState.Modified && !entry.Metadata.IsOwned());
         var addedOrRemoved = TrackedEntities.ToEntitySet(addedOrRemovedRoots.SelectMany(EntityMemberExtensions.WithOwned));
-        var checks = unsaved.Where(entry => !addedOrRemoved.Contains(entry.Entity)).Select(CreateCheck).OfType<Check>().ToList();
+        var checks = unsaved
+            .Where(entry => !addedOrRemoved.Contains(entry.Entity))
+            .Select(CreateCheck)
+            .OfType<Check>()
+            .ToList();
         await _rows.ReadAsync(checks.Select(check => check.Row), cancellationToken).ConfigureAwait(false);
         return [.. checks.Where(check => check.IsStale(_rows.Find(check.Row))).Select(check => check.Changed)];
     }
@@ -42,7 +46,7 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
     private bool LacksOriginalValue(PropertyEntry property) =>
         property.Metadata.IsShadowProperty() && history.WasNeverLoaded(property.EntityEntry) && _values.WasLoadedAs(property, property.Metadata.Sentinel);
 
-    private bool Differ(List<PropertyEntry> properties, StoredRow row) =>
+    private bool DiffersFromLoaded(List<PropertyEntry> properties, StoredRow row) =>
         properties.Exists(property => !_values.WasLoadedAs(property, row.GetValue(property.Metadata)));
 
     private IEnumerable<PropertyEntry> GetUnsavedProperties(EntityEntry entry) => entry.Properties.Where(property => !saved.Contains(entry, property.Metadata));
@@ -56,8 +60,10 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
             return null;
 
         var original = complexes.Count > 0 ? entry.OriginalValues.ToObject() : null;
-        return new(entry, entry, row => row is not null && (Differ(changed, row)
-            || complexes.Exists(complex => ComplexValues.HasConflict(complex, original!, entry.Entity, row.Entity, member => !saved.Contains(entry, member)))));
+        return new(entry, entry, row => row is not null && (DiffersFromLoaded(changed, row) || HasComplexConflict(row)));
+
+        bool HasComplexConflict(StoredRow row) =>
+            complexes.Exists(complex => ComplexValues.HasConflict(complex, original!, entry.Entity, row.Entity, member => !saved.Contains(entry, member)));
     }
 
     // A replaced object has two entries with one key. The deleted one has the values that were loaded.
@@ -65,24 +71,32 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
     {
         if (owned.State == EntityState.Added)
         {
+            if (!owned.Metadata.FindOwnership()!.IsUnique)
+                return null;
+
+            // If the reference was null when it was loaded, an existing row was written by another transaction.
             var key = owned.Metadata.FindPrimaryKey()!;
-            var isFirst = owned.Metadata.FindOwnership()!.IsUnique
-                && !unsaved.Exists(other => other.State == EntityState.Deleted && other.Metadata == owned.Metadata && other.HasKey(key, owned, key.Properties));
-            return isFirst ? new(owned, owned, row => row is not null) : null;
+            var replacesObject = unsaved.Exists(
+                other => other.State == EntityState.Deleted && other.Metadata == owned.Metadata && other.HasKey(key, owned, key.Properties));
+            return replacesObject ? null : new(owned, owned, row => row is not null);
         }
 
         var overwritten = GetUnsavedProperties(owned)
             .Where(property => !property.Metadata.IsKey() && (owned.State == EntityState.Deleted || IsChanged(property)))
             .ToList();
-        return overwritten.Count > 0 ? new(owned, owned, row => row is null || Differ(overwritten, row)) : null;
+        return overwritten.Count > 0 ? new(owned, owned, row => row is null || DiffersFromLoaded(overwritten, row)) : null;
     }
 
     // A save might write the whole column, or address an element by its position. The column is therefore compared as one value.
     private Check? CreateJsonCheck(EntityEntry owned)
     {
-        if ((owned.State == EntityState.Modified && !owned.Properties.Any(IsChanged)) || Json.FindColumn(owned) is not var (owner, column))
+        var isOnlyMarkedModified = owned.State == EntityState.Modified && !owned.Properties.Any(IsChanged);
+        if (isOnlyMarkedModified || Json.FindColumn(owned) is not var (owner, column))
             return null;
-        return _checkedJson.Add((owner, column)) ? new(owned, owner, row => row is not null && !Json.IsAsLoaded(owner, column, row.Entity)) : null;
+        if (!_checkedJson.Add((owner, column)))
+            return null;
+
+        return new(owned, owner, row => row is not null && !Json.IsAsLoaded(owner, column, row.Entity));
     }
 
     /// <summary>Represents the comparison of one changed entry with the database.</summary>

@@ -24,8 +24,8 @@ internal sealed class StoredRows(DbContext context)
     /// <summary>Returns the row of an entry, or null if it no longer exists.</summary>
     public StoredRow? Find(EntityEntry entry) => _rows.GetValueOrDefault((entry.Metadata, RowKey.From(entry)));
 
-    /// <summary>Returns whether an entry's row passes the query filters, or null if the filters weren't evaluated.</summary>
-    public bool? PassesFilters(EntityEntry entry) => _passesFilters.TryGetValue(entry.Entity, out var passes) ? passes : null;
+    /// <summary>Gets whether an entry's row passes the query filters. Returns false if the filters weren't evaluated.</summary>
+    public bool TryGetFilterResult(EntityEntry entry, out bool passes) => _passesFilters.TryGetValue(entry.Entity, out passes);
 
     /// <summary>Reads the rows, ignoring query filters.</summary>
     public async Task ReadAsync(IEnumerable<EntityEntry> entries, CancellationToken cancellationToken)
@@ -37,7 +37,10 @@ internal sealed class StoredRows(DbContext context)
     /// <summary>Reads the rows, and records which of them pass the query filters. Only hidden or deleted rows require a second query.</summary>
     public async Task ReadWithFiltersAsync(List<EntityEntry> entries, CancellationToken cancellationToken)
     {
-        foreach (var ofType in entries.GroupBy(entry => entry.Metadata).Where(ofType => ofType.Key.GetRootType().GetDeclaredQueryFilters().Count > 0))
+        var filteredTypes = entries
+            .GroupBy(entry => entry.Metadata)
+            .Where(ofType => ofType.Key.GetRootType().GetDeclaredQueryFilters().Count > 0);
+        foreach (var ofType in filteredTypes)
         {
             try
             {
@@ -70,7 +73,8 @@ internal sealed class StoredRows(DbContext context)
         // The database has matched a key that differs in .NET, for example in case. Only a query for a single key shows which entry that row belongs to.
         foreach (var entry in entries.FindAll(entry => Find(entry) is null))
         {
-            if (await QueryAsync(type, [entry], ignoresFilters, cancellationToken).ConfigureAwait(false) is [var row])
+            var matches = await QueryAsync(type, [entry], ignoresFilters, cancellationToken).ConfigureAwait(false);
+            if (matches is [var row])
                 _rows[(type, RowKey.From(entry))] = row;
         }
     }
@@ -83,6 +87,11 @@ internal sealed class StoredRows(DbContext context)
         var shadows = type.GetProperties().Where(property => property.IsShadowProperty()).ToList();
         var keys = entries.Select(entry => RowKey.From(entry, keyProperties));
         var rows = await query.ReadAsync(keyProperties, keys, shadows.Select(query.Read), cancellationToken).ConfigureAwait(false);
-        return [.. rows.Where(row => row[0] is not null).Select(row => new StoredRow(row[0]!, shadows.Zip(row.Skip(1)).ToDictionary()))];
+
+        // Each row has the entity, followed by its shadow values. The entity is null for a missing owned object.
+        var storedRows = rows
+            .Where(row => row[0] is not null)
+            .Select(row => new StoredRow(row[0]!, shadows.Zip(row.Skip(1)).ToDictionary()));
+        return [.. storedRows];
     }
 }

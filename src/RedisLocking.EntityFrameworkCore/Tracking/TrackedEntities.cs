@@ -57,19 +57,25 @@ internal static class TrackedEntities
     private static async Task ReloadAsync(TrackingHistory history, HashSet<object>? only, EntityReload.Guard? guard, CancellationToken cancellationToken)
     {
         var tracker = history.Context.ChangeTracker;
-        var timings = (tracker.CascadeDeleteTiming, tracker.DeleteOrphansTiming);
+        var cascadeDeleteTiming = tracker.CascadeDeleteTiming;
+        var deleteOrphansTiming = tracker.DeleteOrphansTiming;
         using var pause = new DetectionPause(tracker);
         if (guard is not { DetectsChanges: false })
             tracker.DetectChanges();
         tracker.CascadeChanges();
 
         // Turn off cascading, because only the database determines which dependents were deleted.
-        (tracker.CascadeDeleteTiming, tracker.DeleteOrphansTiming) = (CascadeTiming.Never, CascadeTiming.Never);
+        tracker.CascadeDeleteTiming = CascadeTiming.Never;
+        tracker.DeleteOrphansTiming = CascadeTiming.Never;
         try
         {
             List<EntityEntry> entries = [.. tracker.Entries()];
-            foreach (var entry in entries.Where(entry => entry.State is EntityState.Added or EntityState.Deleted || only?.Contains(entry.Entity) == false))
-                EntityReload.Detach(entry);
+            foreach (var entry in entries)
+            {
+                var isExcluded = only is not null && !only.Contains(entry.Entity);
+                if (isExcluded || entry.State is EntityState.Added or EntityState.Deleted)
+                    EntityReload.Detach(entry);
+            }
 
             entries.RemoveAll(entry => entry.State == EntityState.Detached);
             if (entries.Count > 0)
@@ -77,7 +83,8 @@ internal static class TrackedEntities
         }
         finally
         {
-            (tracker.CascadeDeleteTiming, tracker.DeleteOrphansTiming) = timings;
+            tracker.CascadeDeleteTiming = cascadeDeleteTiming;
+            tracker.DeleteOrphansTiming = deleteOrphansTiming;
         }
     }
 }

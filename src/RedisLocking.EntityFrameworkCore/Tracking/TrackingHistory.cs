@@ -11,19 +11,20 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// </summary>
 internal sealed class TrackingHistory
 {
-    private readonly DbContextId _rental;
+    private readonly DbContextId _contextId;
 
-    // The keys are weak, because ChangeTracker.Clear raises no event.
+    // The state in which each entity that didn't come from a query was first tracked. The keys are weak, because ChangeTracker.Clear raises no event.
     private readonly ConditionalWeakTable<object, object> _origins = [];
 
     // The IDs of the FromSql commands and IgnoreQueryFilters commands whose results are being read.
-    private readonly HashSet<Guid> _rawQueries = [], _unfilteredQueries = [];
+    private readonly HashSet<Guid> _rawQueries = [];
+    private readonly HashSet<Guid> _unfilteredQueries = [];
     private bool _canHideChanges;
 
     public TrackingHistory(DbContext context, bool observesCommands)
     {
         Context = context;
-        _rental = context.ContextId;
+        _contextId = context.ContextId;
         ObservesCommands = observesCommands;
         Filters = new FilterResults(context.Model);
         Sources = new RowSources(context);
@@ -34,8 +35,9 @@ internal sealed class TrackingHistory
     public DbContext Context { get; }
 
     /// <summary>Gets whether the history is still valid. It's false after the context is returned to its pool, which removes the event handlers.</summary>
-    public bool IsCurrent => _rental == Context.ContextId;
+    public bool IsCurrent => _contextId == Context.ContextId;
 
+    /// <summary>Gets whether every command of the context is passed to <see cref="OnCommand"/>.</summary>
     public bool ObservesCommands { get; }
 
     public LoadedValues Values { get; } = new();
@@ -70,13 +72,13 @@ internal sealed class TrackingHistory
         _unfilteredQueries.Remove(command);
     }
 
-    /// <summary>Whether the application has attached, updated or removed the entity without loading it. Its shadow properties have no values.</summary>
+    /// <summary>Returns whether the application has attached, updated or removed the entity without loading it, so that it has no shadow values.</summary>
     public bool WasNeverLoaded(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is not EntityState.Added;
 
     /// <summary>Returns whether the application has attached the entity, so that EF Core assumes that its values came from the database.</summary>
     public bool IsAttached(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is EntityState.Unchanged;
 
-    /// <summary>Whether the context has inserted the entity after its first guard.</summary>
+    /// <summary>Returns whether the context has inserted the entity after its first guard.</summary>
     public bool WasAdded(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is EntityState.Added;
 
     public void OnReloaded(EntityEntry entry, bool keepsChanges)
@@ -104,13 +106,13 @@ internal sealed class TrackingHistory
     private void OnTracked(EntityEntry entry, bool fromQuery)
     {
         LeftUnsaved.Remove(entry.Entity);
-        if (!fromQuery && (entry.State == EntityState.Unchanged || (entry.State == EntityState.Added && IsGuarded)))
-            _origins.AddOrUpdate(entry.Entity, entry.State);
-        else if (!fromQuery && IsGuarded)
-            _origins.TryAdd(entry.Entity, entry.State);
-        if (fromQuery && _rawQueries.Count > 0)
+        if (!fromQuery)
+            RecordOrigin(entry);
+        else if (_rawQueries.Count > 0)
             Sources.MarkLoadedFromSql(entry.Metadata);
-        if (fromQuery && ObservesCommands && _rawQueries.Count + _unfilteredQueries.Count == 0)
+
+        var filtersWereApplied = ObservesCommands && _rawQueries.Count == 0 && _unfilteredQueries.Count == 0;
+        if (fromQuery && filtersWereApplied)
             Filters.RecordResult(entry, passes: true);
         else
             Filters.Forget(entry);
@@ -122,6 +124,14 @@ internal sealed class TrackingHistory
             _canHideChanges = true;
             Values.RememberContents(entry, replaces: true);
         }
+    }
+
+    private void RecordOrigin(EntityEntry entry)
+    {
+        if (entry.State == EntityState.Unchanged || (entry.State == EntityState.Added && IsGuarded))
+            _origins.AddOrUpdate(entry.Entity, entry.State);
+        else if (IsGuarded)
+            _origins.TryAdd(entry.Entity, entry.State);
     }
 
     private void OnStateChanged(object? sender, EntityStateChangedEventArgs args)
@@ -142,7 +152,8 @@ internal sealed class TrackingHistory
             return;
 
         List<EntityEntry> entries = [.. Context.ChangeTracker.Entries()];
-        if (Lost.Take(entries) is [_, ..] reasons)
+        var reasons = Lost.TakeDescriptions(entries);
+        if (reasons.Count > 0)
         {
             var rejection = new InvalidOperationException($"{Context.GetType().Name} cannot save. {string.Join(' ', reasons)}");
             OnRejection?.Invoke(rejection);

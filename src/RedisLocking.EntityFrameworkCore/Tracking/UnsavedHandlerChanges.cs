@@ -4,7 +4,7 @@ using Microsoft.EntityFrameworkCore.ChangeTracking;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// The changes that a <c>[Fenced]</c> handler has left unsaved, for example after a failed validation. They are harmless unless the application
+/// Tracks the changes that a <c>[Fenced]</c> handler has left unsaved, for example after a failed validation. They are harmless unless the application
 /// saves them later, outside of the lock.
 /// </summary>
 internal sealed class UnsavedHandlerChanges
@@ -12,6 +12,7 @@ internal sealed class UnsavedHandlerChanges
     private HashSet<object>? _entities;
     private string? _discarded;
 
+    /// <summary>Starts tracking the changes that a handler has left.</summary>
     /// <param name="unsaved">The entries with changes when the handler returned.</param>
     /// <param name="areDiscarded">Whether the entities are reloaded after the handler, so that a later save would silently omit the changes.</param>
     public void Add(List<EntityEntry> unsaved, bool areDiscarded)
@@ -25,14 +26,16 @@ internal sealed class UnsavedHandlerChanges
             _entities = TrackedEntities.ToEntitySet(unsaved);
     }
 
-    /// <summary>Call this when the application has reverted the changes of an entity, or tracks it again.</summary>
+    /// <summary>Stops tracking an entity whose changes the application has reverted, or that the context has started to track again.</summary>
     public void Remove(object entity) => _entities?.Remove(entity);
 
-    /// <summary>Call this before each save.</summary>
+    /// <summary>Rejects a save that would write the tracked changes outside of the handler's transaction.</summary>
     /// <exception cref="InvalidOperationException">The save includes such a change, or would have included it.</exception>
     public void ThrowIfSaved(DbContext context)
     {
-        if (Interlocked.Exchange(ref _discarded, null) is { } discarded)
+        // After a reload, it's unknown whether a save was meant to include the discarded changes. Only the first one is rejected.
+        var discarded = Interlocked.Exchange(ref _discarded, null);
+        if (discarded is not null)
             throw CreateRejection(context, discarded);
         if (_entities is not { Count: > 0 } entities)
             return;

@@ -29,12 +29,27 @@ internal sealed class ValueSnapshot
     /// <summary>Gets whether the value has a fingerprint, because EF Core would miss an in-place change.</summary>
     public bool HasFingerprint => _fingerprint is not null;
 
-    public static bool CanHideChanges(IProperty property) =>
-        !property.ClrType.IsValueType && property.ClrType != typeof(string) && !property.IsKey() && !property.IsConcurrencyToken
-        && (property.GetElementType() is null || property.GetValueConverter() is not null) && HasStoredForm(property);
+    /// <summary>Determines whether the property can contain a mutable object whose in-place changes EF Core might not detect.</summary>
+    public static bool CanHideChanges(IProperty property)
+    {
+        var isImmutable = property.ClrType.IsValueType || property.ClrType == typeof(string);
+        if (isImmutable || property.IsKey() || property.IsConcurrencyToken)
+            return false;
 
-    public static bool AreEqual(IProperty property, object? left, object? right) => property.GetValueComparer().Equals(left, right)
-        || (HasStoredForm(property) && GetFingerprint(property, left) is { } fingerprint && AreSame(fingerprint, GetFingerprint(property, right)));
+        var isPrimitiveCollection = property.GetElementType() is not null && property.GetValueConverter() is null;
+        return !isPrimitiveCollection && HasStoredForm(property);
+    }
+
+    /// <summary>Determines whether two values are equal for EF Core, or have the same database representation.</summary>
+    public static bool AreEqual(IProperty property, object? left, object? right)
+    {
+        if (property.GetValueComparer().Equals(left, right))
+            return true;
+        if (!HasStoredForm(property))
+            return false;
+
+        return GetFingerprint(property, left) is { } fingerprint && AreSame(fingerprint, GetFingerprint(property, right));
+    }
 
     /// <summary>
     /// Returns whether the value has a stable fingerprint. An encrypting converter can return a different result each time, so two reads might always differ.
@@ -42,9 +57,16 @@ internal sealed class ValueSnapshot
     public static bool IsComparable(IProperty property, object? value) =>
         !CanHideChanges(property) || AreSame(GetFingerprint(property, value), GetFingerprint(property, value));
 
-    public bool Matches(object? value) => _fingerprint is null
-        ? AreEqual(Property, _copy, value)
-        : AreSame(_fingerprint, GetFingerprint(Property, value)) || (!IsComparable(Property, value) && Property.GetValueComparer().Equals(_copy, value));
+    /// <summary>Determines whether a value equals the one that this snapshot was taken of, as it was at that time.</summary>
+    public bool Matches(object? value)
+    {
+        if (_fingerprint is null)
+            return AreEqual(Property, _copy, value);
+        if (AreSame(_fingerprint, GetFingerprint(Property, value)))
+            return true;
+
+        return !IsComparable(Property, value) && Property.GetValueComparer().Equals(_copy, value);
+    }
 
     // Npgsql maps any class to JSON without a converter.
     private static bool HasStoredForm(IProperty property) => property.ClrType == typeof(byte[])

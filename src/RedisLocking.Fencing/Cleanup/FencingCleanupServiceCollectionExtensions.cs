@@ -61,6 +61,7 @@ public static class FencingCleanupServiceCollectionExtensions
     {
         if (services.GetService<SqlFence>() is not { } fence)
             return 0;
+
         var connection = await services.GetRequiredService<DbDataSource>().OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
         await using (connection.ConfigureAwait(false))
             return await fence.RemoveOldRowsAsync(connection, options.KeepFencesFor, cancellationToken).ConfigureAwait(false);

@@ -61,11 +61,11 @@ public sealed class FencingTokenHandler : DelegatingHandler
             return;
 
         held.ThrowIfLost();
-        Set(request, FencingHeaders.Token, held.FencingToken.ToString(format: null, CultureInfo.InvariantCulture));
-        Set(request, FencingHeaders.Resource, Resource(held.Name));
+        SetHeader(request, FencingHeaders.Token, held.FencingToken.ToString(format: null, CultureInfo.InvariantCulture));
+        SetHeader(request, FencingHeaders.Resource, FormatResource(held.Name));
     }
 
-    private string? Resource(LockName name) => _resource switch
+    private string? FormatResource(LockName name) => _resource switch
     {
         FencingResource.Hash => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name.Value))),
         FencingResource.Name => Uri.EscapeDataString(name.Value),
@@ -73,7 +73,7 @@ public sealed class FencingTokenHandler : DelegatingHandler
     };
 
     // A previous attempt, possibly under another lease, might have set the header.
-    private static void Set(HttpRequestMessage request, string header, string? value)
+    private static void SetHeader(HttpRequestMessage request, string header, string? value)
     {
         request.Headers.Remove(header);
         if (value is not null)

@@ -8,9 +8,9 @@ internal abstract class FencedTransaction(DbConnection connection, DbTransaction
     /// <summary>Gets whether the transaction is still open, as far as its driver knows.</summary>
     public abstract bool IsOpen { get; }
 
-    /// <summary>Runs a step. If the step fails for any reason, the transaction is doomed, so that it can't commit anything.</summary>
+    /// <summary>Runs a step. If the step fails for any reason, the transaction is aborted, so that it can't commit anything.</summary>
     /// <returns>An object that removes the idle limit from the connection when it's disposed.</returns>
-    public async Task<IAsyncDisposable> RunOrDoomAsync(SqlTable table, TimeSpan? idleLimit, Func<Task> step, CancellationToken cancellationToken)
+    public async Task<IAsyncDisposable> RunOrAbortAsync(SqlTable table, TimeSpan? idleLimit, Func<Task> step, CancellationToken cancellationToken)
     {
         var limit = new IdleLimit(Connection, Transaction);
         try
@@ -22,25 +22,26 @@ internal abstract class FencedTransaction(DbConnection connection, DbTransaction
         }
         catch
         {
-            // Remove the limit first, because dooming the transaction might close the connection.
+            // Remove the limit first, because aborting the transaction might close the connection.
             await limit.DisposeAsync().ConfigureAwait(false);
-            await DoomAsync(table.Dialect).ConfigureAwait(false);
+            await AbortAsync(table.Dialect).ConfigureAwait(false);
             throw;
         }
     }
 
     /// <summary>Runs a guard statement for each lock in turn. Returns the first one that is rejected, or null.</summary>
-    public async Task<FenceClaim?> GuardEachAsync(string guard, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
+    public async Task<FenceEntry?> GuardEachAsync(string guard, SqlTable table, FenceEntry[] entries, CancellationToken cancellationToken)
     {
-        foreach (var claim in claims)
+        foreach (var entry in entries)
         {
-            if (await FindAsync(table.Fill(guard), claim.Values(table), cancellationToken).ConfigureAwait(false) is null)
-                return claim;
+            var row = await FindAsync(table.Fill(guard), entry.GetParameters(table), cancellationToken).ConfigureAwait(false);
+            if (row is null)
+                return entry;
         }
 
         return null;
     }
 
     /// <summary>Ensures that the transaction can't be committed, even if its owner ignores the exception.</summary>
-    public abstract Task DoomAsync(SqlFenceDialect dialect);
+    public abstract Task AbortAsync(SqlFenceDialect dialect);
 }

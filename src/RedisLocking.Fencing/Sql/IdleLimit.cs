@@ -9,7 +9,8 @@ namespace RedisLocking.Sql;
 internal sealed class IdleLimit(DbConnection connection, DbTransaction? transaction) : IAsyncDisposable
 {
     // The same range as for a TTL.
-    private static readonly TimeSpan Min = TimeSpan.FromMilliseconds(100), Max = TimeSpan.FromHours(24);
+    private static readonly TimeSpan Min = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Max = TimeSpan.FromHours(24);
 
     private string? _undo;
 
@@ -29,12 +30,14 @@ internal sealed class IdleLimit(DbConnection connection, DbTransaction? transact
 
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _undo, null) is not { } undo || connection.State != ConnectionState.Open)
+        var undo = Interlocked.Exchange(ref _undo, null);
+        if (undo is null || connection.State != ConnectionState.Open)
             return;
 
         try
         {
-            var session = (transaction is null ? null : LocalTransaction.Find(transaction)) ?? new SqlSession(connection);
+            var openTransaction = transaction is null ? null : LocalTransaction.Find(transaction);
+            var session = openTransaction ?? new SqlSession(connection);
 
             // Run outside of the caller's async flow, because MySql.Data rejects commands after the enclosing TransactionScope is completed.
             Task undone;

@@ -15,10 +15,10 @@ internal sealed class LeaseFenceState
 
     private ImmutableList<RowHolder> _holders = [];
 
-    /// <summary>Whether a context has recorded the token of the lease. A rollback might have undone that.</summary>
+    /// <summary>Gets or sets whether a context has recorded the token of the lease. A rollback might have undone that.</summary>
     public bool IsRecorded { get; set; }
 
-    /// <summary>Whether a transaction has passed the guard of <see cref="SqlFence"/> with the lease.</summary>
+    /// <summary>Gets or sets whether a transaction has passed the guard of <see cref="SqlFence"/> with the lease.</summary>
     public bool HasGuarded { get; set; }
 
     /// <summary>
@@ -31,8 +31,9 @@ internal sealed class LeaseFenceState
 
     /// <summary>Returns the state of the lease in every fence table that it has used.</summary>
     public static IEnumerable<LeaseFenceState> GetAll(ILockLease single) =>
-        ByLease.TryGetValue(single, out var claims) ? claims.Select(static claim => claim.Value) : [];
+        ByLease.TryGetValue(single, out var states) ? states.Select(static pair => pair.Value) : [];
 
+    /// <summary>Adds a transaction that has locked the row, and removes those that no longer have their row lock.</summary>
     public void Add(RowHolder holder) => ImmutableInterlocked.Update(
         ref _holders, static (holders, added) => holders.RemoveAll(other => added.Replaces(other) || !other.HoldsRow()).Add(added), holder);
 
@@ -52,16 +53,20 @@ internal sealed class LeaseFenceState
         List<RowHolder> confirmed = [];
         foreach (var holder in GetOtherHolders(session.Connection))
         {
-            var state = holder is { IsExclusive: true, Session: { } id } && table.Database?.DescribeSession is { } query
-                ? await session.FindAsync(table.Fill(query), [new("@session", id)], cancellationToken).ConfigureAwait(false)
-                : null;
-            if (state is [false, _])
+            object[]? row = null;
+            if (holder is { IsExclusive: true, SessionId: { } id } && table.Database?.DescribeSession is { } query)
+                row = await session.FindAsync(table.Fill(query), [new("@session", id)], cancellationToken).ConfigureAwait(false);
+
+            // Without a row, the database can't report on the session, so the driver's state is used.
+            var isTerminated = row is [false, _];
+            var hasNotWrittenTable = row is [_, false];
+            if (isTerminated)
             {
                 throw new LockLostException(
                     name, $"Work under lock '{name}' was rejected because the database terminated the connection that had locked its fence row.");
             }
 
-            if (state is not [_, false])
+            if (!hasNotWrittenTable)
                 confirmed.Add(holder);
         }
 
@@ -76,8 +81,8 @@ internal sealed class LeaseFenceState
 /// <param name="IsAutomatic">
 /// Whether the library locked the row implicitly, so that the application can't know that another transaction would wait for it.
 /// </param>
-/// <param name="Session">The ID of the database session, if it's known.</param>
-internal sealed record RowHolder(DbConnection Connection, Func<bool> HoldsRow, bool IsExclusive, bool IsAutomatic, object? Session = null)
+/// <param name="SessionId">The ID of the database session, if it's known.</param>
+internal sealed record RowHolder(DbConnection Connection, Func<bool> HoldsRow, bool IsExclusive, bool IsAutomatic, object? SessionId = null)
 {
     public bool Replaces(RowHolder other) => (Connection, IsExclusive, IsAutomatic) == (other.Connection, other.IsExclusive, other.IsAutomatic);
 }

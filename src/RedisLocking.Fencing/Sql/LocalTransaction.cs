@@ -53,7 +53,7 @@ internal sealed class LocalTransaction : FencedTransaction
         }
     }
 
-    public override async Task DoomAsync(SqlFenceDialect dialect)
+    public override async Task AbortAsync(SqlFenceDialect dialect)
     {
         if (Connection.State != ConnectionState.Open)
             return;
@@ -65,9 +65,9 @@ internal sealed class LocalTransaction : FencedTransaction
             var database = SqlDatabase.Find(Connection);
             var isCustomSqlServerDialect = database == SqlDatabase.SqlServer && SqlDatabase.Find(dialect) != database;
             if (database is null || isCustomSqlServerDialect)
-                await DoomByStatementAsync(dialect.Doom).ConfigureAwait(false);
+                await AbortWithStatementAsync(dialect.Doom).ConfigureAwait(false);
             else
-                await database.DoomAsync(this).ConfigureAwait(false);
+                await database.AbortAsync(this).ConfigureAwait(false);
         }
         catch (Exception failure) when (IsConnectionFailure(failure))
         {
@@ -76,7 +76,7 @@ internal sealed class LocalTransaction : FencedTransaction
         }
     }
 
-    private async Task DoomByStatementAsync(string? statement)
+    private async Task AbortWithStatementAsync(string? statement)
     {
         if (statement is null)
         {
@@ -85,12 +85,15 @@ internal sealed class LocalTransaction : FencedTransaction
         }
 
         // Only an error with a SQLSTATE comes from the database. If the next statement succeeds, that error hasn't aborted the transaction.
-        var hasDatabaseError = await ExecuteExpectingErrorAsync(statement).ConfigureAwait(false) is { SqlState: not null };
-        var isAborted = hasDatabaseError && await ExecuteExpectingErrorAsync("SELECT 1").ConfigureAwait(false) is not null;
-        if (!isAborted)
+        var error = await ExecuteExpectingErrorAsync(statement).ConfigureAwait(false);
+        if (error is { SqlState: not null })
         {
-            await RollbackAsync().ConfigureAwait(false);
-            await Connection.CloseAsync().ConfigureAwait(false);
+            var nextError = await ExecuteExpectingErrorAsync("SELECT 1").ConfigureAwait(false);
+            if (nextError is not null)
+                return;
         }
+
+        await RollbackAsync().ConfigureAwait(false);
+        await Connection.CloseAsync().ConfigureAwait(false);
     }
 }

@@ -12,15 +12,15 @@ internal static class OldRows
             + "Delete the rows with a custom statement.");
         var (findFirst, findNext, delete) = Statements(database, table.KeyColumn, timeColumn);
         var session = new SqlSession(connection);
-        var time = SqlValue.Milliseconds(-age);
+        var time = SqlValue.FromDuration(-age);
         return table.UseAsync(session, async () =>
         {
             long removed = 0;
             var batch = await session.FindAsync(table.Fill(findFirst), [time], cancellationToken).ConfigureAwait(false);
             while (batch is [not DBNull and var first, var last])
             {
-                removed += await session.ExecuteAsync(table.Fill(delete), [time, new("@first", first), new("@last", last)], cancellationToken)
-                    .ConfigureAwait(false);
+                SqlValue[] values = [time, new("@first", first), new("@last", last)];
+                removed += await session.ExecuteAsync(table.Fill(delete), values, cancellationToken).ConfigureAwait(false);
                 batch = await session.FindAsync(table.Fill(findNext), [time, new("@last", last)], cancellationToken).ConfigureAwait(false);
             }
 
@@ -31,7 +31,7 @@ internal static class OldRows
     /// <summary>Returns the queries for the key range of the first and of each later batch, and the statement that deletes a batch.</summary>
     public static (string First, string Next, string Delete) Statements(SqlDatabase database, string key, string timeColumn)
     {
-        var isOld = $"{timeColumn} <= {database.Later}";
+        var isOld = $"{timeColumn} <= {database.NowWithOffset}";
 
         // The delete checks the age again, because a transaction might have used the row since it was selected.
         var isOldInBatch = $"{key} BETWEEN @first AND @last AND {isOld}";

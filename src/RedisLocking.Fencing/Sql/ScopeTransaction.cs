@@ -10,7 +10,7 @@ internal sealed class ScopeTransaction : FencedTransaction
     private readonly Transaction _transaction;
 
     private ScopeTransaction(DbConnection connection, Transaction transaction)
-        : base(connection, null) => _transaction = transaction;
+        : base(connection, transaction: null) => _transaction = transaction;
 
     public override bool IsOpen => GetStatus(_transaction) == TransactionStatus.Active;
 
@@ -28,7 +28,7 @@ internal sealed class ScopeTransaction : FencedTransaction
     }
 
     /// <summary>Returns a wrapper for a connection that is already enlisted in the transaction.</summary>
-    public static ScopeTransaction Joined(DbConnection connection, Transaction transaction) => new(connection, transaction);
+    public static ScopeTransaction FromEnlisted(DbConnection connection, Transaction transaction) => new(connection, transaction);
 
     /// <summary>Enlists the connection in the transaction of the current scope.</summary>
     /// <exception cref="InvalidOperationException">There is no scope, or the connection has another transaction, or cannot join the scope's.</exception>
@@ -54,7 +54,7 @@ internal sealed class ScopeTransaction : FencedTransaction
         }
     }
 
-    public override async Task DoomAsync(SqlFenceDialect dialect)
+    public override async Task AbortAsync(SqlFenceDialect dialect)
     {
         _transaction.Rollback();
 

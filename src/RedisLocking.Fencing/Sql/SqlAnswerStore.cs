@@ -105,7 +105,7 @@ public sealed class SqlAnswerStore : IAnswerStore
         ArgumentNullException.ThrowIfNull(answer);
         return ExecuteAsync(answer.Name, async session =>
         {
-            var row = await FindRowAsync(session, _database.Responses.Store, Values(answer), cancellationToken).ConfigureAwait(false);
+            var row = await FindRowAsync(session, _database.Responses.Store, GetParameters(answer), cancellationToken).ConfigureAwait(false);
             return row is not null;
         }, cancellationToken);
     }
@@ -126,13 +126,14 @@ public sealed class SqlAnswerStore : IAnswerStore
         {
             while (true)
             {
-                var values = Values(name, token, request, keepFor);
+                var values = GetParameters(name, token, request, keepFor);
                 var row = await FindRowAsync(session, _database.Responses.Begin, values, cancellationToken).ConfigureAwait(false);
                 if (row is not null)
                     return new AnswerRecord(token, request, Answer: null);
 
                 // If the record has expired in the meantime, try again to create it.
-                if (await FindCoreAsync(session, name, cancellationToken).ConfigureAwait(false) is { } record)
+                var record = await FindCoreAsync(session, name, cancellationToken).ConfigureAwait(false);
+                if (record is not null)
                     return record;
             }
         }, cancellationToken);
@@ -153,10 +154,11 @@ public sealed class SqlAnswerStore : IAnswerStore
         var open = LocalTransaction.Find(transaction)
             ?? throw new ArgumentException(
                 $"The transaction for the response of '{response.Name}' has ended, or its connection is not open.", nameof(transaction));
-        var keep = _table.Fill(_database.InTransaction(_database.Responses.Store));
-        return open.RunOrDoomAsync(_table, idleLimit, async () =>
+        var sql = _table.Fill(_database.InTransaction(_database.Responses.Store));
+        return open.RunOrAbortAsync(_table, idleLimit, async () =>
         {
-            var row = await _table.UseAsync(open, () => open.FindAsync(keep, Values(response), cancellationToken), cancellationToken).ConfigureAwait(false);
+            var values = GetParameters(response);
+            var row = await _table.UseAsync(open, () => open.FindAsync(sql, values, cancellationToken), cancellationToken).ConfigureAwait(false);
             if (row is null)
             {
                 throw new LockLostException(
@@ -166,19 +168,26 @@ public sealed class SqlAnswerStore : IAnswerStore
         }, cancellationToken);
     }
 
-    private async Task<AnswerRecord?> FindCoreAsync(SqlSession session, LockName name, CancellationToken cancellationToken) =>
-        await FindRowAsync(session, _database.FindResponse, [new("@name", _table.Key(name))], cancellationToken).ConfigureAwait(false) is { } row
-            ? new AnswerRecord(new FencingToken((long)row[0]), (byte[])row[1], row[2] is byte[] response ? response : default(ReadOnlyMemory<byte>?))
-            : null;
+    private async Task<AnswerRecord?> FindCoreAsync(SqlSession session, LockName name, CancellationToken cancellationToken)
+    {
+        var row = await FindRowAsync(session, _database.FindResponse, [new("@name", _table.GetKey(name))], cancellationToken).ConfigureAwait(false);
+        if (row is null)
+            return null;
+
+        var token = new FencingToken((long)row[0]);
+        var request = (byte[])row[1];
+        var response = row[2] is byte[] bytes ? bytes : default(ReadOnlyMemory<byte>?);
+        return new AnswerRecord(token, request, response);
+    }
 
     private Task<object[]?> FindRowAsync(SqlSession session, string statements, SqlValue[] values, CancellationToken cancellationToken) =>
         session.FindAsync(_table.Fill(_database.WithAutocommit(statements)), values, cancellationToken);
 
-    private SqlValue[] Values(AnswerToKeep response) =>
-        [.. Values(response.Name, response.Token, response.Request, response.KeepFor), new("@answer", response.Answer.ToArray())];
+    private SqlValue[] GetParameters(AnswerToKeep response) =>
+        [.. GetParameters(response.Name, response.Token, response.Request, response.KeepFor), new("@answer", response.Answer.ToArray())];
 
-    private SqlValue[] Values(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor) =>
-        [new("@name", _table.Key(name)), new("@token", token.Value), new("@request", request.ToArray()), SqlValue.Milliseconds(keepFor)];
+    private SqlValue[] GetParameters(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor) =>
+        [new("@name", _table.GetKey(name)), new("@token", token.Value), new("@request", request.ToArray()), SqlValue.FromDuration(keepFor)];
 
     private async ValueTask<T> ExecuteAsync<T>(LockName name, Func<SqlSession, Task<T>> operation, CancellationToken cancellationToken)
     {
@@ -194,7 +203,8 @@ public sealed class SqlAnswerStore : IAnswerStore
             }
             catch (Exception failure) when (SqlSession.IsUnavailable(failure))
             {
-                if (attempt == MaxAttempts || failure is not DbException error || !_database.IsConflict(error))
+                var canRetry = attempt < MaxAttempts && failure is DbException error && _database.IsConflict(error);
+                if (!canRetry)
                     throw new LockUnavailableException(name, $"The response for '{name}' could not be read or stored: {failure.Message}", failure);
             }
         }

@@ -6,10 +6,10 @@ namespace RedisLocking.Sql;
 internal abstract class SqlDatabase
 {
     /// <summary>A query that returns a row if the fence row has this lease. It acquires no locks.</summary>
-    public const string FindClaim = $"SELECT token FROM {{table}} WHERE {IsClaimed}";
+    public const string FindMatchingRow = $"SELECT token FROM {{table}} WHERE {MatchesLease}";
 
-    protected const string IsClaimed = "resource = @resource AND token = @token AND lease_id = @lease_id";
-    protected const string IsLater = "resource = @resource AND token > @token";
+    protected const string MatchesLease = "resource = @resource AND token = @token AND lease_id = @lease_id";
+    protected const string HasNewerToken = "resource = @resource AND token > @token";
 
     /// <summary>The number of rows that one statement removes. SQL Server escalates to a table lock at 5,000 rows.</summary>
     protected const string BatchSize = "1000";
@@ -29,28 +29,28 @@ internal abstract class SqlDatabase
     public abstract string Guard { get; }
 
     /// <inheritdoc cref="SqlFenceDialect.Doom"/>
-    public abstract string? Doom { get; }
+    public abstract string? Abort { get; }
 
     /// <summary>
-    /// Gets a query like <see cref="FindClaim"/> that also locks the row, so that the next holder waits for the transaction. The lock is shared, because one
-    /// holder can have multiple concurrent transactions. SQLite needs no lock, because it allows only one writer.
+    /// Gets a query like <see cref="FindMatchingRow"/> that also locks the row, so that the next holder waits for the transaction. The lock is shared, because
+    /// one holder can have multiple concurrent transactions. SQLite needs no lock, because it allows only one writer.
     /// </summary>
-    public virtual string ShareRow => FindClaim;
+    public virtual string LockMatchingRow => FindMatchingRow;
 
     /// <summary>
-    /// Like <see cref="ShareRow"/>, and updates the row, so that <see cref="Guard"/> fails in a snapshot that is older than the commit. SQLite needs
-    /// no update, because it rejects every write from an outdated snapshot.
+    /// Gets statements like <see cref="LockMatchingRow"/> that also update the row, so that <see cref="Guard"/> fails in a snapshot that is older than the
+    /// commit. SQLite needs no update, because it rejects every write from an outdated snapshot.
     /// </summary>
-    public virtual string TouchRow => ShareRow;
+    public virtual string TouchRow => LockMatchingRow;
 
     /// <summary>
     /// Gets a locking query that returns a row if the fence row has a newer token. A non-locking query would create MySQL's snapshot before the token is
     /// recorded.
     /// </summary>
-    public string ShareLaterRow => ShareRow.Replace(IsClaimed, IsLater, StringComparison.Ordinal);
+    public string LockNewerRow => LockMatchingRow.Replace(MatchesLease, HasNewerToken, StringComparison.Ordinal);
 
-    /// <summary>Gets a query like <see cref="ShareLaterRow"/> that doesn't wait for other transactions.</summary>
-    public virtual string FindLaterRow => $"SELECT token FROM {{table}} WHERE {IsLater}";
+    /// <summary>Gets a query like <see cref="LockNewerRow"/> that doesn't wait for other transactions.</summary>
+    public virtual string FindNewerRow => $"SELECT token FROM {{table}} WHERE {HasNewerToken}";
 
     /// <summary>
     /// Gets a query that returns whether the session <c>@session</c> exists, and whether its transaction has written this table. It's null if the database
@@ -67,7 +67,7 @@ internal abstract class SqlDatabase
     public abstract string Now { get; }
 
     /// <summary>Gets an expression for the database server's current time plus <c>@milliseconds</c>, which can be negative.</summary>
-    public abstract string Later { get; }
+    public abstract string NowWithOffset { get; }
 
     /// <summary>
     /// Gets a query that returns a row if the table has the required structure. It's null if the statements would fail on a wrong table anyway.
@@ -106,20 +106,20 @@ internal abstract class SqlDatabase
         return reader.ReadToEnd().Replace(table, SqlFenceDialect.TablePlaceholder, StringComparison.Ordinal);
     }
 
-    /// <summary>Whether the error means that the table is missing, or has other columns or another key.</summary>
+    /// <summary>Returns whether the error means that the table is missing, or has other columns or another key.</summary>
     public abstract bool IsMissingOrInvalidTable(DbException failure);
 
     /// <summary>Returns whether the database has rolled back a statement because of a concurrent one, so that it can be retried.</summary>
     public virtual bool IsConflict(DbException failure) => false;
 
-    /// <summary>Whether the error comes from <see cref="InTransaction"/>.</summary>
+    /// <summary>Returns whether statements from <see cref="InTransaction"/> have failed because there is no transaction.</summary>
     public virtual bool IsOutsideOfTransaction(DbException failure) => false;
 
     /// <summary>Returns the value of the key column for an escaped lock name. Different names have different keys.</summary>
-    public virtual object Key(string name) => name;
+    public virtual object GetKey(string name) => name;
 
     /// <summary>Returns the size to declare for a parameter with this value, or null to use the driver's default.</summary>
-    public virtual int? ParameterSize(object value) => null;
+    public virtual int? GetParameterSize(object value) => null;
 
     /// <summary>Adapts statements to run on a connection without a transaction.</summary>
     public virtual string WithAutocommit(string statements) => statements;
@@ -128,26 +128,30 @@ internal abstract class SqlDatabase
     public virtual string InTransaction(string statements) => statements;
 
     /// <summary>Runs the statements for each lock, and returns the locks for which they returned no row.</summary>
-    public virtual async Task<List<FenceClaim>> FindMissingAsync(
-        SqlSession session, string statements, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
+    public virtual async Task<List<FenceEntry>> FindMissingAsync(
+        SqlSession session, string statements, SqlTable table, FenceEntry[] entries, CancellationToken cancellationToken)
     {
-        List<FenceClaim> missing = [];
-        foreach (var claim in claims)
+        List<FenceEntry> missing = [];
+        foreach (var entry in entries)
         {
-            if (await session.FindAsync(table.Fill(statements), claim.Values(table), cancellationToken).ConfigureAwait(false) is null)
-                missing.Add(claim);
+            var row = await session.FindAsync(table.Fill(statements), entry.GetParameters(table), cancellationToken).ConfigureAwait(false);
+            if (row is null)
+                missing.Add(entry);
         }
 
         return missing;
     }
 
     /// <summary>Guards the transaction. Returns the first lock that was rejected, or null.</summary>
-    public virtual async Task<FenceClaim?> GuardAsync(
-        FencedTransaction transaction, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken) =>
-        (await FindMissingAsync(transaction, Guard, table, claims, cancellationToken).ConfigureAwait(false)).FirstOrDefault();
+    public virtual async Task<FenceEntry?> GuardAsync(
+        FencedTransaction transaction, SqlTable table, FenceEntry[] entries, CancellationToken cancellationToken)
+    {
+        var rejected = await FindMissingAsync(transaction, Guard, table, entries, cancellationToken).ConfigureAwait(false);
+        return rejected.FirstOrDefault();
+    }
 
     /// <summary>Rolls back, and leaves the connection in a state in which the transaction's owner can't write.</summary>
-    public abstract Task DoomAsync(LocalTransaction transaction);
+    public abstract Task AbortAsync(LocalTransaction transaction);
 
     /// <summary>
     /// Makes the database terminate the transaction if it's idle for too long, starting with the next statement. An existing stricter limit is preserved.

@@ -110,7 +110,8 @@ public sealed class SqlFence
     public Task GuardAsync(DbConnection connection, ILockLease lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
-        return GuardCoreAsync(ScopeTransaction.Join(RequireOpen(connection), lease.Name), lease, idleLimit: null, cancellationToken);
+        var transaction = ScopeTransaction.Join(RequireOpen(connection), lease.Name);
+        return GuardCoreAsync(transaction, lease, idleLimit: null, cancellationToken);
     }
 
     /// <summary>
@@ -126,7 +127,8 @@ public sealed class SqlFence
     public Task<IAsyncDisposable> GuardAsync(DbConnection connection, ILockLease lease, TimeSpan idleLimit, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
-        return GuardCoreAsync(ScopeTransaction.Join(RequireOpen(connection), lease.Name), lease, IdleLimit.Validate(idleLimit), cancellationToken);
+        var transaction = ScopeTransaction.Join(RequireOpen(connection), lease.Name);
+        return GuardCoreAsync(transaction, lease, IdleLimit.Validate(idleLimit), cancellationToken);
     }
 
     /// <summary>
@@ -143,7 +145,7 @@ public sealed class SqlFence
     {
         ArgumentNullException.ThrowIfNull(name);
         var open = RequireOpen(transaction, name);
-        return open.RunOrDoomAsync(
+        return open.RunOrAbortAsync(
             _table,
             idleLimit: null,
             () => FindRejectedAsync(open, [new(name, token, RaisedLeaseId)], cancellationToken),
@@ -182,47 +184,63 @@ public sealed class SqlFence
     }
 
     internal Task<IAsyncDisposable> GuardCoreAsync(FencedTransaction transaction, ILockLease lease, TimeSpan? idleLimit, CancellationToken cancellationToken) =>
-        transaction.RunOrDoomAsync(_table, idleLimit, async () =>
-        {
-            lease.ThrowIfLost();
-            List<FenceClaim> toRecord = [];
-            var claims = FenceClaim.From(lease);
-            foreach (var claim in claims)
-            {
-                if (!await IsGuardedByOtherTransactionAsync(transaction, claim, cancellationToken).ConfigureAwait(false))
-                    toRecord.Add(claim);
-            }
+        transaction.RunOrAbortAsync(_table, idleLimit, () => RecordTokensAsync(transaction, lease, cancellationToken), cancellationToken);
 
-            if (toRecord.Count > 0 && await FindRejectedAsync(transaction, [.. toRecord], cancellationToken).ConfigureAwait(false) is { } rejected)
+    private async Task RecordTokensAsync(FencedTransaction transaction, ILockLease lease, CancellationToken cancellationToken)
+    {
+        lease.ThrowIfLost();
+        List<FenceEntry> toRecord = [];
+        var entries = FenceEntry.From(lease);
+        foreach (var entry in entries)
+        {
+            var isGuarded = await IsGuardedByOtherTransactionAsync(transaction, entry, cancellationToken).ConfigureAwait(false);
+            if (!isGuarded)
+                toRecord.Add(entry);
+        }
+
+        if (toRecord.Count > 0)
+        {
+            var rejected = await FindRejectedAsync(transaction, [.. toRecord], cancellationToken).ConfigureAwait(false);
+            if (rejected is not null)
                 throw rejected.CreateRejection(_table);
-            foreach (var claim in claims)
-            {
-                var state = LeaseFenceState.GetOrCreate(claim.Lease!, transaction.Connection, _table);
-                state.HasGuarded = true;
-                state.Add(new RowHolder(transaction.Connection, () => transaction.IsOpen, IsExclusive: toRecord.Contains(claim), IsAutomatic: false));
-            }
-        }, cancellationToken);
+        }
+
+        foreach (var entry in entries)
+        {
+            var state = LeaseFenceState.GetOrCreate(entry.Lease!, transaction.Connection, _table);
+            state.HasGuarded = true;
+            state.Add(new RowHolder(transaction.Connection, () => transaction.IsOpen, IsExclusive: toRecord.Contains(entry), IsAutomatic: false));
+        }
+    }
 
     // GuardOwnTransactions might have locked the row in another transaction of the same request. That lock already blocks other holders, and waiting for it
     // would deadlock the request.
-    private async Task<bool> IsGuardedByOtherTransactionAsync(FencedTransaction transaction, FenceClaim claim, CancellationToken cancellationToken)
+    private async Task<bool> IsGuardedByOtherTransactionAsync(FencedTransaction transaction, FenceEntry entry, CancellationToken cancellationToken)
     {
-        var holders = await LeaseFenceState.GetOrCreate(claim.Lease!, transaction.Connection, _table)
-            .ConfirmOtherHoldersAsync(transaction, _table, claim.Name, cancellationToken).ConfigureAwait(false);
+        var state = LeaseFenceState.GetOrCreate(entry.Lease!, transaction.Connection, _table);
+        var holders = await state.ConfirmOtherHoldersAsync(transaction, _table, entry.Name, cancellationToken).ConfigureAwait(false);
         holders.RemoveAll(holder => !holder.IsAutomatic);
         if (holders.Count == 0 || _table.Database is not { } database)
             return false;
 
-        var isExclusive = holders.Exists(holder => holder.IsExclusive);
-        var row = await transaction.FindAsync(_table.Fill(isExclusive ? database.FindLaterRow : database.ShareRow), claim.Values(_table), cancellationToken)
-            .ConfigureAwait(false);
-        return isExclusive ? row is null : row is not null;
+        var values = entry.GetParameters(_table);
+        if (holders.Exists(holder => holder.IsExclusive))
+        {
+            // The row can't be locked without waiting, so only check that it has no newer token.
+            var newerRow = await transaction.FindAsync(_table.Fill(database.FindNewerRow), values, cancellationToken).ConfigureAwait(false);
+            return newerRow is null;
+        }
+
+        var matchingRow = await transaction.FindAsync(_table.Fill(database.LockMatchingRow), values, cancellationToken).ConfigureAwait(false);
+        return matchingRow is not null;
     }
 
-    internal Task<FenceClaim?> FindRejectedAsync(FencedTransaction transaction, FenceClaim[] claims, CancellationToken cancellationToken) =>
+    /// <summary>Records the tokens in the transaction. Returns the first one that is rejected, or null.</summary>
+    internal Task<FenceEntry?> FindRejectedAsync(FencedTransaction transaction, FenceEntry[] entries, CancellationToken cancellationToken) =>
         _table.UseAsync(
             transaction,
-            () => _table.Database?.GuardAsync(transaction, _table, claims, cancellationToken)
-                ?? transaction.GuardEachAsync(_table.Dialect.Guard, _table, claims, cancellationToken),
+            () => _table.Database is { } builtIn
+                ? builtIn.GuardAsync(transaction, _table, entries, cancellationToken)
+                : transaction.GuardEachAsync(_table.Dialect.Guard, _table, entries, cancellationToken),
             cancellationToken);
 }

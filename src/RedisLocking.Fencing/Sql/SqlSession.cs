@@ -9,7 +9,8 @@ namespace RedisLocking.Sql;
 [SuppressMessage("Security", "CA2100", Justification = "The statements are the dialect's and the table's name is checked; values are parameters.")]
 internal class SqlSession(DbConnection connection, DbTransaction? transaction = null)
 {
-    private string _prefix = "", _suffix = "";
+    private string _prefix = "";
+    private string _suffix = "";
 
     public DbConnection Connection => connection;
 
@@ -47,24 +48,32 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
             await using (reader.ConfigureAwait(false))
             {
                 List<object[]?> rows = [];
-                do
+                var hasResult = true;
+                while (hasResult)
                 {
-                    if (reader.FieldCount == 0)
-                        continue;
-                    var hasRow = IsSynchronous ? reader.Read() : await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
-                    rows.Add(hasRow ? [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetValue)] : null);
+                    var isQueryResult = reader.FieldCount > 0;
+                    if (isQueryResult)
+                    {
+                        var hasRow = IsSynchronous ? reader.Read() : await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+                        rows.Add(hasRow ? [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetValue)] : null);
+                    }
+
+                    hasResult = IsSynchronous ? reader.NextResult() : await reader.NextResultAsync(cancellationToken).ConfigureAwait(false);
                 }
-                while (IsSynchronous ? reader.NextResult() : await reader.NextResultAsync(cancellationToken).ConfigureAwait(false));
+
                 return rows;
             }
         }
     }
 
     /// <summary>Returns the first row of the first result, if there is one.</summary>
-    public async Task<object[]?> FindAsync(string text, IEnumerable<SqlValue> values, CancellationToken cancellationToken) =>
-        (await QueryAsync(text, values, cancellationToken).ConfigureAwait(false)).FirstOrDefault();
+    public async Task<object[]?> FindAsync(string text, IEnumerable<SqlValue> values, CancellationToken cancellationToken)
+    {
+        var rows = await QueryAsync(text, values, cancellationToken).ConfigureAwait(false);
+        return rows.FirstOrDefault();
+    }
 
-    /// <summary>Returns the number of changed rows.</summary>
+    /// <summary>Runs statements, and returns the number of changed rows.</summary>
     public async Task<int> ExecuteAsync(string text, IEnumerable<SqlValue> values, CancellationToken cancellationToken)
     {
         var command = CreateCommand(text, values);
@@ -87,7 +96,7 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
             parameter.ParameterName = name;
             parameter.DbType = value switch { long => DbType.Int64, byte[] => DbType.Binary, _ => DbType.String };
             parameter.Value = value;
-            if (SqlDatabase.Find(parameter)?.ParameterSize(value) is { } size)
+            if (SqlDatabase.Find(parameter)?.GetParameterSize(value) is { } size)
                 parameter.Size = size;
             command.Parameters.Add(parameter);
         }

@@ -30,7 +30,7 @@ internal sealed class SqlTable
 
     public string KeyColumn { get; }
 
-    /// <summary>Identifies the table within a database, even if its name is quoted or includes the default schema.</summary>
+    /// <summary>Gets a string that identifies the table within a database, even if its name is quoted or includes the default schema.</summary>
     public string Identity => $"{(_name.Schema is "public" or "dbo" ? "" : _name.Schema)}\n{_name.Table}";
 
     public static SqlTable ForFences(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
@@ -39,7 +39,7 @@ internal sealed class SqlTable
     public static SqlTable ForResponses(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
         new(name, dialect, "name", "response table", remedy ?? GetDefaultRemedy(nameof(SqlAnswerStore)));
 
-    /// <summary>Identifies the table among all databases. The connection must be open.</summary>
+    /// <summary>Returns a string that identifies the table among all databases. The connection must be open.</summary>
     public string GetLocation(DbConnection connection) => $"{connection.DataSource}\n{connection.Database}\n{Identity}";
 
     /// <summary>Replaces the table placeholder in a statement, including where it appears in a string literal.</summary>
@@ -51,10 +51,10 @@ internal sealed class SqlTable
     /// Returns the key of a lock in the table. It's the lock name itself, so that operators can find the row. U+0000 is escaped, because PostgreSQL's text
     /// type doesn't accept it. The backslash is also escaped, because two names could otherwise map to the same key.
     /// </summary>
-    public object Key(LockName name)
+    public object GetKey(LockName name)
     {
         var escaped = name.Value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\0", "\\0", StringComparison.Ordinal);
-        return Database?.Key(escaped) ?? escaped;
+        return Database?.GetKey(escaped) ?? escaped;
     }
 
     /// <summary>Creates the table if it is missing.</summary>
@@ -104,8 +104,14 @@ internal sealed class SqlTable
         $"Create it with {owner}.{nameof(SqlFence.EnsureTableAsync)}, or run {nameof(SqlFence.CreateTableScript)} among your migrations.";
 
     // The dialect is checked only after a failure, because a dialect can work on a database that it wasn't written for.
-    private SqlDatabase? FindOtherDatabase(DbConnection connection, Exception failure) =>
-        failure is not OperationCanceledException && Database is not null && SqlDatabase.Find(connection) is { } actual && actual != Database ? actual : null;
+    private SqlDatabase? FindOtherDatabase(DbConnection connection, Exception failure)
+    {
+        if (failure is OperationCanceledException || Database is null)
+            return null;
+
+        var actual = SqlDatabase.Find(connection);
+        return actual == Database ? null : actual;
+    }
 
     private string DescribeDialectMismatch(SqlDatabase actual) =>
         $"The dialect for '{Name}' is {Database!.Name}, which does not fit the connection. Pass 'dialect: {nameof(SqlFenceDialect)}.{actual.Name}'.";
@@ -119,7 +125,8 @@ internal sealed class SqlTable
             return;
 
         SqlValue[] values = [new("@schema", _name.Schema), new("@table", _name.Table), new("@key", KeyColumn)];
-        if (await session.FindAsync(check, values, cancellationToken).ConfigureAwait(false) is null)
+        var row = await session.FindAsync(check, values, cancellationToken).ConfigureAwait(false);
+        if (row is null)
         {
             throw new InvalidOperationException(
                 $"'{Name}' is not a {_kind}: it needs the engine InnoDB, and '{KeyColumn} varbinary(2048)' as its primary key. Drop it. {_remedy}");

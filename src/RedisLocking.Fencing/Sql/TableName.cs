@@ -12,7 +12,7 @@ internal sealed partial record TableName(string Delimited, string Schema, string
     public static TableName Parse(string table)
     {
         ArgumentNullException.ThrowIfNull(table);
-        if (!Plain().IsMatch(table))
+        if (!UnquotedNameRegex().IsMatch(table))
         {
             throw new ArgumentException(
                 "The name must be 'table' or 'schema.table'. Each part can have up to 63 ASCII letters, digits and underscores, and cannot start with a digit.",
@@ -20,9 +20,10 @@ internal sealed partial record TableName(string Delimited, string Schema, string
         }
 
         var dot = table.IndexOf('.', StringComparison.Ordinal);
-        return new TableName(table, table[..Math.Max(dot, 0)], table[(dot + 1)..]);
+        var schema = dot < 0 ? "" : table[..dot];
+        return new TableName(table, schema, table[(dot + 1)..]);
     }
 
     [GeneratedRegex(@"^[A-Za-z_][A-Za-z0-9_]{0,62}(\.[A-Za-z_][A-Za-z0-9_]{0,62})?\z", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
-    private static partial Regex Plain();
+    private static partial Regex UnquotedNameRegex();
 }

@@ -10,9 +10,13 @@ namespace RedisLocking.Sql;
 /// </summary>
 internal sealed class MySqlDatabase : SqlDatabase
 {
-    public const string LaterTime = "UTC_TIMESTAMP(6) + INTERVAL @milliseconds * 1000 MICROSECOND";
+    public const string NowPlusMilliseconds = "UTC_TIMESTAMP(6) + INTERVAL @milliseconds * 1000 MICROSECOND";
 
-    private const int RecordChanged = 1020, UnknownColumn = 1054, UnknownTable = 1146, Deadlock = 1213, UnknownSavepoint = 1305;
+    private const int RecordChanged = 1020;
+    private const int UnknownColumn = 1054;
+    private const int UnknownTable = 1146;
+    private const int Deadlock = 1213;
+    private const int UnknownSavepoint = 1305;
 
     // Locks the row without changing an existing one. A locking read of a missing row would acquire a gap lock, and so block other lock names.
     private const string LockRow =
@@ -21,7 +25,7 @@ internal sealed class MySqlDatabase : SqlDatabase
         ON DUPLICATE KEY UPDATE token = token
         """;
 
-    private const string Passes = "resource = @resource AND (token < @token OR (token = @token AND lease_id = @lease_id))";
+    private const string AcceptsLease = "resource = @resource AND (token < @token OR (token = @token AND lease_id = @lease_id))";
 
     private const string AdvanceTime = "guarded_at = GREATEST(UTC_TIMESTAMP(6), guarded_at + INTERVAL 1 MICROSECOND)";
 
@@ -33,23 +37,23 @@ internal sealed class MySqlDatabase : SqlDatabase
         $$"""
         {{LockRow}};
         SELECT guarded_at <=> (SELECT guarded_at FROM {table} AS seen WHERE seen.resource = @resource)
-        FROM {table} WHERE {{Passes}} FOR UPDATE;
+        FROM {table} WHERE {{AcceptsLease}} FOR UPDATE;
         UPDATE {table} SET token = @token, lease_id = @lease_id, {{AdvanceTime}}
-        WHERE {{Passes}}
+        WHERE {{AcceptsLease}}
         """;
 
-    public override string ShareRow => $"{FindClaim} LOCK IN SHARE MODE";
+    public override string LockMatchingRow => $"{FindMatchingRow} LOCK IN SHARE MODE";
 
-    public override string TouchRow => $"UPDATE {{table}} SET {AdvanceTime} WHERE {IsClaimed};\n{ShareRow}";
+    public override string TouchRow => $"UPDATE {{table}} SET {AdvanceTime} WHERE {MatchesLease};\n{LockMatchingRow}";
 
     // No error aborts a whole transaction, and after a plain rollback, each later statement would autocommit.
-    public override string Doom => "ROLLBACK; START TRANSACTION READ ONLY";
+    public override string Abort => "ROLLBACK; START TRANSACTION READ ONLY";
 
     public override ResponseStatements Responses { get; } = new(MySqlResponseStatements.Begin, MySqlResponseStatements.Store);
 
     public override string Now => "UTC_TIMESTAMP(6)";
 
-    public override string Later => LaterTime;
+    public override string NowWithOffset => NowPlusMilliseconds;
 
     // The statements would also succeed on MyISAM, without a primary key, or on a column that ignores case or truncates names. However, they would lock
     // nothing or the wrong row.
@@ -69,7 +73,7 @@ internal sealed class MySqlDatabase : SqlDatabase
     public override bool IsOutsideOfTransaction(DbException failure) => GetErrorNumber(failure) is UnknownSavepoint;
 
     // The key is binary, because a string would depend on the character set of the connection.
-    public override object Key(string name) => Encoding.UTF8.GetBytes(name);
+    public override object GetKey(string name) => Encoding.UTF8.GetBytes(name);
 
     // The database server might be configured with autocommit=0.
     public override string WithAutocommit(string statements) => $"{statements};\nCOMMIT";
@@ -77,37 +81,42 @@ internal sealed class MySqlDatabase : SqlDatabase
     // A MySql.Data transaction still appears open after it has completed, and no driver detects that a deadlock or DDL has terminated one.
     public override string InTransaction(string statements) => $"SAVEPOINT redis_locking; RELEASE SAVEPOINT redis_locking;\n{statements}";
 
-    public override async Task<FenceClaim?> GuardAsync(FencedTransaction transaction, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
+    public override async Task<FenceEntry?> GuardAsync(FencedTransaction transaction, SqlTable table, FenceEntry[] entries, CancellationToken cancellationToken)
     {
         // The first guard creates the snapshot, so all rows must be locked before it.
-        foreach (var claim in claims.Length > 1 ? claims : [])
-            await RunAsync(LockRow, claim).ConfigureAwait(false);
-
-        foreach (var claim in claims)
+        if (entries.Length > 1)
         {
-            if (await RunAsync(Guard, claim).ConfigureAwait(false) is not [var isCurrent])
-                return claim;
+            foreach (var entry in entries)
+                await RunAsync(LockRow, entry).ConfigureAwait(false);
+        }
+
+        foreach (var entry in entries)
+        {
+            var row = await RunAsync(Guard, entry).ConfigureAwait(false);
+            if (row is not [var isCurrent])
+                return entry;
             if (!Convert.ToBoolean(isCurrent, CultureInfo.InvariantCulture))
-                throw new OldSnapshotException(claim.Name);
+                throw new OldSnapshotException(entry.Name);
         }
 
         return null;
 
-        async Task<object[]?> RunAsync(string statements, FenceClaim claim)
+        async Task<object[]?> RunAsync(string statements, FenceEntry entry)
         {
             try
             {
-                return await transaction.FindAsync(table.Fill(InTransaction(statements)), claim.Values(table), cancellationToken).ConfigureAwait(false);
+                var sql = table.Fill(InTransaction(statements));
+                return await transaction.FindAsync(sql, entry.GetParameters(table), cancellationToken).ConfigureAwait(false);
             }
             catch (DbException failure) when (GetErrorNumber(failure) is RecordChanged)
             {
                 // With innodb_snapshot_isolation, MariaDB detects the old snapshot itself, but its drivers don't classify that error as transient.
-                throw new OldSnapshotException(claim.Name, failure);
+                throw new OldSnapshotException(entry.Name, failure);
             }
         }
     }
 
-    public override Task DoomAsync(LocalTransaction transaction) => transaction.ExecuteAsync(Doom, [], CancellationToken.None);
+    public override Task AbortAsync(LocalTransaction transaction) => transaction.ExecuteAsync(Abort, [], CancellationToken.None);
 
     // MySQL has no idle limit for a transaction, only for the connection. GREATEST allows multiple limits to be removed in any order.
     public override async Task<string?> LimitIdleTimeAsync(SqlSession session, TimeSpan limit, CancellationToken cancellationToken)
@@ -128,6 +137,5 @@ internal sealed class MySqlDatabase : SqlDatabase
         STRAIGHT_JOIN {table} FORCE INDEX (PRIMARY) ON {{key}} = old_key
         """;
 
-    // Both drivers store the error number under this key.
-    private static int? GetErrorNumber(DbException failure) => failure.Data["Server Error Code"] as int?;
+    private static int? GetErrorNumber(DbException failure) => failure.Data[DriverErrors.MySqlNumberKey] as int?;
 }

@@ -22,7 +22,7 @@ internal static class MySqlResponseStatements
         SELECT token FROM {table} WHERE name = @name AND token = @token FOR UPDATE
         """;
 
-    private const string EndsAt = MySqlDatabase.LaterTime;
+    private const string EndsAt = MySqlDatabase.NowPlusMilliseconds;
 
     private const string Insert = $$"""INSERT INTO {table} (name, token, request, ends_at) VALUES (@name, @token, @request, {{EndsAt}})""";
 }

@@ -6,9 +6,12 @@ namespace RedisLocking.Sql;
 /// <summary>Provides the SQL for PostgreSQL 10 and later, and for compatible databases.</summary>
 internal sealed class PostgreSqlDatabase : SqlDatabase
 {
-    public const string LaterTime = "now() + @milliseconds * interval '1 millisecond'";
+    public const string NowPlusMilliseconds = "now() + @milliseconds * interval '1 millisecond'";
 
-    private const string UndefinedTable = "42P01", UndefinedColumn = "42703", NoSuchKey = "42P10", UndefinedSchema = "3F000";
+    private const string UndefinedTable = "42P01";
+    private const string UndefinedColumn = "42703";
+    private const string NoSuchKey = "42P10";
+    private const string UndefinedSchema = "3F000";
 
     private static readonly string[] Parameters = ["@resource", "@token", "@lease_id"];
 
@@ -27,11 +30,11 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         RETURNING token
         """;
 
-    public override string ShareRow => $"{FindClaim} FOR SHARE";
+    public override string LockMatchingRow => $"{FindMatchingRow} FOR SHARE";
 
     // SERIALIZABLE tracks reads by page or table, so the update would make transactions of unrelated locks fail each other.
     public override string TouchRow =>
-        $"UPDATE {{table}} SET guarded_at = now() WHERE {IsClaimed} AND current_setting('transaction_isolation') <> 'serializable';\n{ShareRow}";
+        $"UPDATE {{table}} SET guarded_at = now() WHERE {MatchesLease} AND current_setting('transaction_isolation') <> 'serializable';\n{LockMatchingRow}";
 
     // A compatible database might not list any sessions, in which case this returns no row. The second statement clears the statistics snapshot, which would
     // otherwise be cached for the whole transaction.
@@ -46,7 +49,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     // A failed transaction accepts no more statements, and its commit becomes a rollback. However, ROLLBACK TO SAVEPOINT would make it usable again, so the
     // error is raised in a new transaction that has no savepoints. The driver treats both transactions as one, because it receives the transaction state only
     // after the last statement.
-    public override string Doom =>
+    public override string Abort =>
         """
         ROLLBACK;
         BEGIN;
@@ -57,28 +60,28 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
 
     public override string Now => "now()";
 
-    public override string Later => LaterTime;
+    public override string NowWithOffset => NowPlusMilliseconds;
 
     public override bool IsMissingOrInvalidTable(DbException failure) => failure.SqlState is UndefinedTable or UndefinedColumn or NoSuchKey or UndefinedSchema;
 
     /// <summary>Sends the statements of all locks in one round trip.</summary>
-    public override async Task<List<FenceClaim>> FindMissingAsync(
-        SqlSession session, string statements, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
+    public override async Task<List<FenceEntry>> FindMissingAsync(
+        SqlSession session, string statements, SqlTable table, FenceEntry[] entries, CancellationToken cancellationToken)
     {
-        var suffixes = claims.Select((_, index) => index.ToString(CultureInfo.InvariantCulture)).ToList();
-        var rows = await session.QueryAsync(
-            table.Fill(string.Join(";\n", suffixes.Select(WithSuffix))),
-            claims.SelectMany((claim, index) => claim.Values(table, suffixes[index])),
-            cancellationToken).ConfigureAwait(false);
-        return [.. claims.Where((_, index) => rows[index] is null)];
+        var suffixes = entries.Select((_, index) => index.ToString(CultureInfo.InvariantCulture)).ToList();
+        var sql = table.Fill(string.Join(";\n", suffixes.Select(WithSuffix)));
+        var values = entries.SelectMany((entry, index) => entry.GetParameters(table, suffixes[index]));
+        var rows = await session.QueryAsync(sql, values, cancellationToken).ConfigureAwait(false);
+        return [.. entries.Where((_, index) => rows[index] is null)];
 
         string WithSuffix(string suffix) => Parameters.Aggregate(statements, (text, name) => text.Replace(name, name + suffix, StringComparison.Ordinal));
     }
 
-    public override async Task DoomAsync(LocalTransaction transaction)
+    public override async Task AbortAsync(LocalTransaction transaction)
     {
         // An error without a SQLSTATE comes from the driver, so the database hasn't received the statements.
-        if (await transaction.ExecuteExpectingErrorAsync(Doom).ConfigureAwait(false) is not { SqlState: not null })
+        var error = await transaction.ExecuteExpectingErrorAsync(Abort).ConfigureAwait(false);
+        if (error is not { SqlState: not null })
             await transaction.Connection.CloseAsync().ConfigureAwait(false);
     }
 

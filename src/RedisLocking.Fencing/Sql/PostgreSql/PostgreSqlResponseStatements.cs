@@ -7,7 +7,7 @@ internal static class PostgreSqlResponseStatements
     public const string Begin =
         $$"""
         INSERT INTO {table} AS record (name, token, request, ends_at)
-        VALUES (@name, @token, @request, {{PostgreSqlDatabase.LaterTime}})
+        VALUES (@name, @token, @request, {{PostgreSqlDatabase.NowPlusMilliseconds}})
         ON CONFLICT (name) DO UPDATE
         SET token = excluded.token, request = excluded.request, answer = NULL, ends_at = excluded.ends_at
         WHERE record.ends_at <= now()
@@ -18,7 +18,7 @@ internal static class PostgreSqlResponseStatements
     public const string Store =
         $$"""
         INSERT INTO {table} AS record (name, token, request, answer, ends_at)
-        VALUES (@name, @token, @request, @answer, {{PostgreSqlDatabase.LaterTime}})
+        VALUES (@name, @token, @request, @answer, {{PostgreSqlDatabase.NowPlusMilliseconds}})
         ON CONFLICT (name) DO UPDATE
         SET token = excluded.token, request = excluded.request, answer = excluded.answer, ends_at = excluded.ends_at
         WHERE record.token <= excluded.token

@@ -9,22 +9,30 @@ namespace RedisLocking.Sql;
 internal sealed class SqlServerDatabase : SqlDatabase
 {
     // DATEADD takes an int, which holds only 24 days of milliseconds.
-    public const string LaterTime =
+    public const string NowPlusMilliseconds =
         "DATEADD(millisecond, CAST(@milliseconds % 1000 AS int), DATEADD(second, CAST(@milliseconds / 1000 AS int), SYSUTCDATETIME()))";
 
-    private const string UnknownColumn = "207", UnknownTable = "208", Deadlock = "1205", Thrown = "50000";
+    private const string UnknownColumn = "207";
+    private const string UnknownTable = "208";
+    private const string Deadlock = "1205";
+    private const string UserError = "50000";
 
     // sp_getapplock reports a deadlock by returning -3. THROW can't raise error 1205, so this message distinguishes the deadlock from other errors with the
     // same number.
     private const string KeyDeadlock = "RedisLocking could not lock a row: the wait was part of a deadlock. Run the transaction again.";
 
     // The maximum lengths of nvarchar(n) and varbinary(n), and the parameter size that represents "max".
-    private const int MaxStringSize = 4000, MaxBinarySize = 8000, UnlimitedSize = -1;
+    private const int MaxStringSize = 4000;
+    private const int MaxBinarySize = 8000;
+    private const int UnlimitedSize = -1;
 
     // A clustered key has at most 900 bytes.
     private const int MaxKeyLength = 450;
 
-    // Keeps the blocking transactions of DoomAsync alive, because SqlClient rolls back a transaction that is garbage collected.
+    // Separates the start of a long name from its hash.
+    private const string DigestSeparator = "\\#";
+
+    // Keeps the blocking transactions of AbortAsync alive, because SqlClient rolls back a transaction that is garbage collected.
     private static readonly ConditionalWeakTable<DbConnection, DbTransaction> Blockers = [];
 
     public override string Name => nameof(SqlFenceDialect.SqlServer);
@@ -40,19 +48,19 @@ internal sealed class SqlServerDatabase : SqlDatabase
         SELECT token FROM {table} WHERE resource = @resource AND token = @token AND lease_id = @lease_id
         """;
 
-    public override string ShareRow => $"SELECT token FROM {{table}} WITH (REPEATABLEREAD, ROWLOCK) WHERE {IsClaimed}";
+    public override string LockMatchingRow => $"SELECT token FROM {{table}} WITH (REPEATABLEREAD, ROWLOCK) WHERE {MatchesLease}";
 
-    public override string TouchRow => $"UPDATE {{table}} SET guarded_at = SYSUTCDATETIME() WHERE {IsClaimed};\n{ShareRow}";
+    public override string TouchRow => $"UPDATE {{table}} SET guarded_at = SYSUTCDATETIME() WHERE {MatchesLease};\n{LockMatchingRow}";
 
-    public override string FindLaterRow => $"SELECT token FROM {{table}} WITH (READUNCOMMITTED) WHERE {IsLater}";
+    public override string FindNewerRow => $"SELECT token FROM {{table}} WITH (READUNCOMMITTED) WHERE {HasNewerToken}";
 
-    public override string? Doom => null;
+    public override string? Abort => null;
 
     public override ResponseStatements Responses { get; } = new(SqlServerResponseStatements.Begin, SqlServerResponseStatements.Store);
 
     public override string Now => "SYSUTCDATETIME()";
 
-    public override string Later => LaterTime;
+    public override string NowWithOffset => NowPlusMilliseconds;
 
     /// <summary>
     /// Returns SQL that locks a key until the transaction ends, whether or not its row exists. HOLDLOCK would lock the range up to the next key, and so block
@@ -64,19 +72,19 @@ internal sealed class SqlServerDatabase : SqlDatabase
         return $$"""
             DECLARE @status int, @lock nvarchar(255) = CONCAT(N'RedisLocking:', OBJECT_ID(N'{table}'), N':', {{keyHash}});
             EXEC @status = sp_getapplock @lock, 'Exclusive', 'Transaction';
-            IF @status = -3 THROW {{Thrown}}, N'{{KeyDeadlock}}', 1;
-            IF @status < 0 THROW {{Thrown}}, N'RedisLocking could not lock a row: the wait timed out or was cancelled. Run the transaction again.', 1;
+            IF @status = -3 THROW {{UserError}}, N'{{KeyDeadlock}}', 1;
+            IF @status < 0 THROW {{UserError}}, N'RedisLocking could not lock a row: the wait timed out or was cancelled. Run the transaction again.', 1;
             """;
     }
 
     public override bool IsMissingOrInvalidTable(DbException failure) => GetErrorNumber(failure) is UnknownTable or UnknownColumn;
 
     public override bool IsConflict(DbException failure) =>
-        GetErrorNumber(failure) is Deadlock || (GetErrorNumber(failure) is Thrown && failure.Message.Contains(KeyDeadlock, StringComparison.Ordinal));
+        GetErrorNumber(failure) is Deadlock || (GetErrorNumber(failure) is UserError && failure.Message.Contains(KeyDeadlock, StringComparison.Ordinal));
 
     // Without a size, SqlClient declares the length of the value, and SQL Server compiles a plan for each length. A size that is too small truncates the
     // value.
-    public override int? ParameterSize(object value) => value switch
+    public override int? GetParameterSize(object value) => value switch
     {
         string text => text.Length <= MaxStringSize ? MaxStringSize : UnlimitedSize,
         byte[] bytes => bytes.Length <= MaxBinarySize ? MaxBinarySize : UnlimitedSize,
@@ -85,14 +93,16 @@ internal sealed class SqlServerDatabase : SqlDatabase
 
     // Every collation ignores trailing spaces. An escaped name never has a single backslash before '#' or at its end, so these keys can't collide with the
     // key of another name.
-    public override object Key(string name)
+    public override object GetKey(string name)
     {
         if (name.Length < MaxKeyLength)
             return name.EndsWith(' ') ? name + '\\' : name;
 
         var digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
-        var start = name[..(MaxKeyLength - digest.Length - 2)];
-        return $"{(char.IsHighSurrogate(start[^1]) ? start[..^1] : start).TrimEnd('\\')}\\#{digest}";
+        var start = name[..(MaxKeyLength - digest.Length - DigestSeparator.Length)];
+        if (char.IsHighSurrogate(start[^1]))
+            start = start[..^1];
+        return start.TrimEnd('\\') + DigestSeparator + digest;
     }
 
     // A parameterized command runs as a procedure, so these settings apply only to it. The isolation level is set because a pooled connection retains its
@@ -103,10 +113,11 @@ internal sealed class SqlServerDatabase : SqlDatabase
 
     // A failed transaction doesn't outlast its batch, and SqlClient autocommits the commands of a completed transaction. However, it rejects those
     // commands while the connection has another transaction, which lasts until the connection is closed.
-    public override async Task DoomAsync(LocalTransaction transaction)
+    public override async Task AbortAsync(LocalTransaction transaction)
     {
         await transaction.RollbackAsync().ConfigureAwait(false);
-        Blockers.AddOrUpdate(transaction.Connection, await transaction.Connection.BeginTransactionAsync(CancellationToken.None).ConfigureAwait(false));
+        var blocker = await transaction.Connection.BeginTransactionAsync(CancellationToken.None).ConfigureAwait(false);
+        Blockers.AddOrUpdate(transaction.Connection, blocker);
     }
 
     public override string SelectBatch(string key, string condition) =>
@@ -116,6 +127,5 @@ internal sealed class SqlServerDatabase : SqlDatabase
     public override string DeleteUnlocked(string key, string condition) =>
         $"SET NOCOUNT OFF; DELETE FROM {{table}} WITH (READPAST, READCOMMITTEDLOCK) WHERE {condition}";
 
-    // SqlClient stores the error number under this key.
-    private static string? GetErrorNumber(DbException failure) => failure.Data["HelpLink.EvtID"] as string;
+    private static string? GetErrorNumber(DbException failure) => failure.Data[DriverErrors.SqlServerNumberKey] as string;
 }

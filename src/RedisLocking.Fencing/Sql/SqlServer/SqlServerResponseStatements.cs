@@ -5,7 +5,7 @@ namespace RedisLocking.Sql;
 /// </summary>
 internal static class SqlServerResponseStatements
 {
-    private const string EndsAt = SqlServerDatabase.LaterTime;
+    private const string EndsAt = SqlServerDatabase.NowPlusMilliseconds;
 
     // A varbinary comparison ignores trailing zeros.
     private const string IsSameRequest = "request = @request AND DATALENGTH(request) = DATALENGTH(@request)";

@@ -6,7 +6,7 @@ namespace RedisLocking.Sql;
 internal sealed class SqliteDatabase : SqlDatabase
 {
     private const string NowTime = "strftime('%Y-%m-%d %H:%M:%f', 'now')";
-    private const string LaterTime = "strftime('%Y-%m-%d %H:%M:%f', 'now', (@milliseconds / 1000.0) || ' seconds')";
+    private const string NowPlusMilliseconds = "strftime('%Y-%m-%d %H:%M:%f', 'now', (@milliseconds / 1000.0) || ' seconds')";
 
     // These errors share one error code, so they are identified by their messages, which are never localized.
     private static readonly string[] OtherTableMessages = ["no such table", "no such column", "has no column named", "does not match any PRIMARY KEY"];
@@ -26,13 +26,13 @@ internal sealed class SqliteDatabase : SqlDatabase
 
     // After this statement, Microsoft.Data.Sqlite rejects all commands until the transaction is rolled back or disposed. After its own Rollback method, it
     // would autocommit each command.
-    public override string Doom => "ROLLBACK";
+    public override string Abort => "ROLLBACK";
 
     public override ResponseStatements Responses { get; } = new(
         Begin:
             $$"""
             INSERT INTO {table} AS record (name, token, request, ends_at)
-            VALUES (@name, @token, @request, {{LaterTime}})
+            VALUES (@name, @token, @request, {{NowPlusMilliseconds}})
             ON CONFLICT (name) DO UPDATE
             SET token = excluded.token, request = excluded.request, answer = NULL, ends_at = excluded.ends_at
             WHERE record.ends_at <= {{NowTime}}
@@ -42,7 +42,7 @@ internal sealed class SqliteDatabase : SqlDatabase
         Store:
             $$"""
             INSERT INTO {table} AS record (name, token, request, answer, ends_at)
-            VALUES (@name, @token, @request, @answer, {{LaterTime}})
+            VALUES (@name, @token, @request, @answer, {{NowPlusMilliseconds}})
             ON CONFLICT (name) DO UPDATE
             SET token = excluded.token, request = excluded.request, answer = excluded.answer, ends_at = excluded.ends_at
             WHERE record.token <= excluded.token
@@ -51,16 +51,16 @@ internal sealed class SqliteDatabase : SqlDatabase
 
     public override string Now => NowTime;
 
-    public override string Later => LaterTime;
+    public override string NowWithOffset => NowPlusMilliseconds;
 
     public override bool IsMissingOrInvalidTable(DbException failure) =>
         Array.Exists(OtherTableMessages, text => failure.Message.Contains(text, StringComparison.Ordinal));
 
-    public override async Task DoomAsync(LocalTransaction transaction)
+    public override async Task AbortAsync(LocalTransaction transaction)
     {
         try
         {
-            await transaction.ExecuteAsync(Doom, [], CancellationToken.None).ConfigureAwait(false);
+            await transaction.ExecuteAsync(Abort, [], CancellationToken.None).ConfigureAwait(false);
         }
         catch (InvalidOperationException)
         {

@@ -1,7 +1,7 @@
 namespace RedisLocking.Sql;
 
 /// <summary>Represents the values that a transaction attempts to record in the fence row of one lock.</summary>
-internal sealed record FenceClaim(LockName Name, FencingToken Token, string LeaseId)
+internal sealed record FenceEntry(LockName Name, FencingToken Token, string LeaseId)
 {
     /// <summary>Gets the lease of the single lock, or null for a token without a lease.</summary>
     public ILockLease? Lease { get; private init; }
@@ -9,18 +9,19 @@ internal sealed record FenceClaim(LockName Name, FencingToken Token, string Leas
     /// <summary>
     /// Returns one instance for each lock of the lease. They are sorted by name, so that two transactions with the same locks can't deadlock.
     /// </summary>
-    public static FenceClaim[] From(ILockLease lease) =>
+    public static FenceEntry[] From(ILockLease lease) =>
         lease.Parts.Count == 0
             ? [FromSingle(lease)]
-            : [.. lease.Parts.SelectMany(From).OrderBy(claim => claim.Name.Value, StringComparer.Ordinal)];
+            : [.. lease.Parts.SelectMany(From).OrderBy(entry => entry.Name.Value, StringComparer.Ordinal)];
 
-    public static FenceClaim FromSingle(ILockLease single) => new(single.Name, single.FencingToken, single.LeaseId) { Lease = single };
+    public static FenceEntry FromSingle(ILockLease single) => new(single.Name, single.FencingToken, single.LeaseId) { Lease = single };
 
     public LockLostException CreateRejection(SqlTable table) => new(
         Name,
         $"A write under lock '{Name}' was rejected because table '{table.Name}' has a newer fencing token than {Token}, or the same token from "
         + "another lease.");
 
-    public SqlValue[] Values(SqlTable table, string suffix = "") =>
-        [new("@resource" + suffix, table.Key(Name)), new("@token" + suffix, Token.Value), new("@lease_id" + suffix, LeaseId)];
+    /// <summary>Returns the statement parameters. The suffix distinguishes the parameters of multiple locks in one command.</summary>
+    public SqlValue[] GetParameters(SqlTable table, string suffix = "") =>
+        [new("@resource" + suffix, table.GetKey(Name)), new("@token" + suffix, Token.Value), new("@lease_id" + suffix, LeaseId)];
 }

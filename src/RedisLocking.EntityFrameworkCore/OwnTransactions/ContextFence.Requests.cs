@@ -1,0 +1,82 @@
+using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.EntityFrameworkCore.Guards;
+
+namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+// This part tracks the requests that use the context, and the changes that they leave unsaved. It sends no statements.
+internal sealed partial class ContextFence
+{
+    /// <summary>Adds the locks of a request that starts inside the open transaction to that transaction.</summary>
+    public void OnRequestStarted(RunningRequest request)
+    {
+        foreach (var held in HeldLock.From(request))
+        {
+            held.IsNeededAfterRequest = true;
+            _transaction?.InnerLocks.Enqueue(held);
+
+            // A lease that this request reuses from a previous one can be older than the snapshot.
+            var isNewLease = held.Request == request;
+            if (isNewLease && _transaction is { HasSnapshot: true })
+                Warnings.OnSnapshotBeforeLock(held);
+        }
+    }
+
+    /// <summary>Tracks what a completed request leaves uncommitted in the context. Returns whether it leaves unsaved changes.</summary>
+    /// <param name="request">The request that has completed.</param>
+    /// <param name="belongsToScope">Whether the context belongs to the request's scope. Any other context might be in use on another thread.</param>
+    /// <param name="hasTransaction">Whether the application has a transaction open.</param>
+    public bool OnRequestCompleted(RunningRequest request, bool belongsToScope, bool hasTransaction)
+    {
+        WarnOfOpenConnection(request);
+        List<HeldLock> locks = [.. HeldLock.From(request)];
+
+        // The transaction of an enclosing [Fenced] handler already guards the changes that a nested fenced request leaves.
+        var isStillGuarded = request.IsFenced && FencedHandlers.IsRunningInDatabaseOf(Context);
+        var hasUnsaved = false;
+        if (belongsToScope && locks.Count > 0 && !isStillGuarded)
+            hasUnsaved = _tracked.TrackUnsavedChanges(locks);
+
+        var hasOpenScope = _transaction is { Local: null, IsOpen: true };
+        if (hasUnsaved || hasTransaction || hasOpenScope)
+        {
+            foreach (var held in locks)
+                held.IsNeededAfterRequest = true;
+            return hasUnsaved;
+        }
+
+        if (!belongsToScope && locks.Count > 0)
+            _tracked.WatchForLateSave(request);
+        if (request.Enclosing is null)
+            _tracked.OnOutermostRequestCompleted();
+        return false;
+    }
+
+    /// <inheritdoc cref="LockedEntityTracker.OnAttached"/>
+    public void OnAttached(object entity) => _tracked.OnAttached(entity);
+
+    public void OnSaved()
+    {
+        _hiddenTransactionOfSave = null;
+        _tracked.ForgetSaved();
+    }
+
+    /// <summary>Marks the hidden transaction of a save as failed. Some errors occur only while the results are read, after the command has succeeded.</summary>
+    public void OnSaveFailed() => _hiddenTransactionOfSave?.HasFailedSave = true;
+
+    /// <summary>Logs a warning if the application has opened the connection directly, because the fence can't see the commands that it sends.</summary>
+    /// <remarks>This isn't done when the connection opens, because only the next command shows whether a migration has opened it.</remarks>
+    public void WarnOfOpenConnection(RunningRequest? request)
+    {
+        if (OpenTracker.IsOpenedByApplication && request is not null)
+            Warnings.OnConnectionOpenedByApplication(request);
+    }
+
+    /// <summary>Logs a warning if the guard of a <c>[Fenced]</c> handler is about to create the snapshot of the transaction that it has joined.</summary>
+    public void BeforeGuardInJoinedTransaction()
+    {
+        var unrecorded = HeldLock.FromCurrentFlow().Find(held => !held.WasRecorded);
+        var transaction = GetCurrentTransaction();
+        if (unrecorded is not null && transaction is not null && _checker.Rows.CreatesSnapshotBeforeLocking(transaction))
+            Warnings.OnSnapshotBeforeLock(unrecorded);
+    }
+}
