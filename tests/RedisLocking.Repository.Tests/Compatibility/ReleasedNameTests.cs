@@ -2,7 +2,6 @@ using System.Reflection;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
-using Microsoft.Extensions.Logging;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Repository.Tests.Compatibility;
@@ -12,8 +11,6 @@ namespace RedisLocking.Repository.Tests.Compatibility;
 public sealed partial class ReleasedNameTests
 {
     private const string Folder = "tests/RedisLocking.Repository.Tests/Compatibility";
-    private const BindingFlags AllDeclared =
-        BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance | BindingFlags.DeclaredOnly;
 
     private static IEnumerable<Type> ProductTypes => ProductMetadata.Assemblies.SelectMany(assembly => assembly.GetTypes());
 
@@ -23,12 +20,9 @@ public sealed partial class ReleasedNameTests
     public void Released_log_events_keep_their_IDs_names_and_properties()
     {
         var events =
-            from type in ProductTypes
-            from method in type.GetMethods(AllDeclared)
-            let attribute = method.GetCustomAttribute<LoggerMessageAttribute>()
-            where attribute is not null
-            from property in Placeholder().Matches(attribute.Message).Select(match => match.Groups[1].Value).Prepend("")
-            select $"{type.Assembly.GetName().Name} {attribute.EventId} {attribute.EventName ?? method.Name} {property}".TrimEnd();
+            from logEvent in LogEvent.All
+            from property in Placeholder().Matches(logEvent.Message).Select(match => match.Groups[1].Value).Prepend("")
+            select $"{logEvent.Assembly} {logEvent.Id} {logEvent.Name} {property}".TrimEnd();
 
         ReleasedNames.AssertAllExist($"{Folder}/log-events.txt", events);
     }
