@@ -24,7 +24,8 @@ internal static class LinkRules
         return linked.Anchors.Contains(anchor) ? null : $"{page.Path}: {target} has no heading for {link}";
     }
 
-    private static string Resolve(string from, string relative)
+    /// <summary>Converts a path that is relative to a page to a path that is relative to the repository root.</summary>
+    public static string Resolve(string from, string relative)
     {
         var parts = new Stack<string>(from.Split('/')[..^1]);
         foreach (var part in relative.Split('/').Where(part => part is not ("." or "")))

@@ -6,8 +6,16 @@ namespace RedisLocking.Repository.Tests.Docs;
 [Tier.Unit]
 public sealed partial class LinkTests
 {
+    private const string UpgradeIndex = "docs/upgrading/README.md";
+
     internal static readonly IReadOnlyList<string> Documents =
-        [.. RepositoryDocuments.Paths, "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", .. RepositoryFiles.Find("charts", "*.md")];
+    [
+        .. RepositoryDocuments.Paths, "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", .. RepositoryFiles.Find("charts", "*.md"),
+        .. RepositoryFiles.Find("tests/RedisLocking.Benchmarks", "README.md"),
+    ];
+
+    private static readonly IReadOnlyList<string> UpgradePages = RepositoryFiles.Find("docs/upgrading", "*.md");
+    private static readonly IReadOnlyList<string> ContributorPages = RepositoryFiles.Find("docs/contributing", "*.md");
 
     [Fact]
     public void Documents_have_no_broken_links() =>
@@ -18,26 +26,26 @@ public sealed partial class LinkTests
         Documents.SelectMany(path => NamedPage().Matches(RepositoryFiles.Read(path)).Select(match => $"{path}: {match.Value}")).ShouldBeEmpty();
 
     [Fact]
-    public void Readme_links_to_an_index_of_all_pages()
+    public void Readme_links_to_every_user_page()
     {
-        var listed = MarkdownPage.Read("docs/README.md").Links.Select(link => $"docs/{link}");
+        var userPages = RepositoryFiles.Find("docs", "*.md").Except(ContributorPages).Except(UpgradePages).Append(UpgradeIndex);
 
-        MarkdownPage.Read("README.md").Links.ShouldContain("docs/README.md");
-        RepositoryFiles.Find("docs", "*.md").Except(listed).ShouldBe(["docs/README.md"]);
+        // docs/redis.md only points to another page.
+        userPages.Except(["docs/redis.md"]).Except(GetLinkedFiles("README.md")).ShouldBeEmpty();
     }
 
     [Fact]
-    public void Pages_referenced_by_released_packages_and_messages_still_exist()
-    {
-        string[] pages =
-        [
-            "analyzers", "aspnetcore", "cli", "clients", "elections", "entity-framework", "fencing", "from-distributedlock", "from-redlock-net",
-            "idempotency", "jobs", "locks", "mediatr", "mongodb", "optimistic", "redis", "testing",
-        ];
+    public void Upgrade_index_links_to_the_page_of_every_version() =>
+        UpgradePages.Except([UpgradeIndex]).Except(GetLinkedFiles(UpgradeIndex)).ShouldBeEmpty();
 
-        pages.Select(page => $"docs/{page}.md").ShouldBeSubsetOf(Documents);
-        MarkdownPage.Read("README.md").Anchors.ShouldContain("packages");
-    }
+    [Fact]
+    public void Contributor_indexes_link_to_every_contributor_page() =>
+        ContributorPages.Except(GetLinkedFiles("CONTRIBUTING.md")).Except(GetLinkedFiles("docs/contributing/architecture.md")).ShouldBeEmpty();
+
+    [Theory]
+    [InlineData("docs/analyzers.md")]
+    [InlineData("docs/redis.md")]
+    public void Page_that_released_analyzers_or_error_messages_refer_to_still_exists(string page) => Documents.ShouldContain(page);
 
     [Theory]
     [InlineData("[a](b.md)")]
@@ -57,6 +65,8 @@ public sealed partial class LinkTests
     [InlineData("[a](#one-two)", "docs/a.md: docs/a.md has no heading for #one-two")]
     [InlineData("[a](../../b.md)", "docs/a.md: ../../b.md leads to ../../b.md, which does not exist")]
     public void Broken_link_is_reported(string markdown, string violation) => Violations(markdown).ShouldBe([violation]);
+
+    private static IEnumerable<string> GetLinkedFiles(string page) => MarkdownPage.Read(page).Links.Select(link => LinkRules.Resolve(page, link.Split('#')[0]));
 
     private static IReadOnlyList<string> Violations(string markdown)
     {

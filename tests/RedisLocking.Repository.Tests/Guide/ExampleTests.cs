@@ -12,9 +12,16 @@ public sealed partial class ExampleTests : IDisposable
     // On a busy machine, the first call of a new process can exceed the default deadline.
     private static readonly TimeSpan LongDeadline = TimeSpan.FromSeconds(10);
 
+    private static readonly string[] ExcludedPaths = ["docs/cli.md", "docs/contributing/", "docs/reference/", "docs/service/", "docs/upgrading/"];
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("redislocking-guide-");
 
-    public static TheoryData<string> Pages => ["README.md", "docs/guide/getting-started.md", .. GuideTests.Topics];
+    public static TheoryData<string> Pages => [.. PagePaths];
+
+    /// <summary>Gets the README and the pages of the library's manual that show the output of commands.</summary>
+    internal static IEnumerable<string> PagePaths => RepositoryFiles.Find("docs", "*.md").Prepend("README.md")
+        .Where(page => !ExcludedPaths.Any(excluded => page.StartsWith(excluded, StringComparison.Ordinal)))
+        .Where(page => RepositoryRoot.Read(page).Contains("\n```console\n", StringComparison.Ordinal));
 
     [Theory]
     [MemberData(nameof(Pages))]

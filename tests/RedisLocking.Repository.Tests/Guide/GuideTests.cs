@@ -2,21 +2,24 @@ using RedisLocking.Repository.Tests.Docs;
 
 namespace RedisLocking.Repository.Tests.Guide;
 
-/// <summary>Checks the guide against the product.</summary>
+/// <summary>Checks the manual against the product.</summary>
 [Tier.Unit]
 public sealed class GuideTests
 {
-    private static readonly IReadOnlyList<string> Pages = RepositoryFiles.Find("docs/guide", "*.md");
-
-    internal static IEnumerable<string> Topics =>
-        Pages.Where(page => Path.GetFileNameWithoutExtension(page) is not ("getting-started" or "concepts" or "troubleshooting"));
+    // ExampleTests selects the pages by their content, so it would skip these without an error.
+    [Theory]
+    [InlineData("README.md")]
+    [InlineData("docs/getting-started.md")]
+    [InlineData("docs/locks/locks.md")]
+    [InlineData("docs/web/endpoints.md")]
+    public void Introductory_page_has_an_example_that_is_run(string page) => ExampleTests.PagePaths.ShouldContain(page);
 
     [Fact]
     public void Troubleshooting_page_quotes_existing_messages()
     {
         var sources = string.Concat(RepositoryFiles.Find("src", "*.cs").Select(RepositoryFiles.Read));
 
-        MarkdownTable.Find("docs/guide/troubleshooting.md", "the message contains").Rows
+        MarkdownTable.Find("docs/operations/troubleshooting.md", "The message contains").Rows
             .Select(row => row[0].Trim('"')).Where(message => !sources.Contains(message, StringComparison.Ordinal)).ShouldBeEmpty();
     }
 }

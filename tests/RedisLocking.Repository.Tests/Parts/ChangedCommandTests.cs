@@ -45,11 +45,12 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("docs/locks.md", new[] { PageTests })]
+    [InlineData("docs/faq.md", new[] { PageTests })]
     [InlineData("CHANGELOG.md", new[] { PageTests })]
     [InlineData("src/RedisLocking/README.md", new[] { PageTests })]
-    [InlineData("docs/guide/locks.md", new[] { PageTests, "Repository.Tests:ExampleTests" })]
-    [InlineData("docs/service-api.md", new[] { PageTests, "Server.Tests:Docs" })]
+    [InlineData("docs/locks/locks.md", new[] { PageTests, "Repository.Tests:ExampleTests" })]
+    [InlineData("docs/service/http-api.md", new[] { PageTests, "Server.Tests:Docs" })]
+    [InlineData("docs/reference/options.md", new[] { PageTests, "Repository.Tests:Reference" })]
     public async Task Changed_page_selects_only_the_tests_that_read_it(string page, string[] expectedTargets)
     {
         _repository.Change(page);

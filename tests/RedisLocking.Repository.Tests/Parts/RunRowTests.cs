@@ -1,5 +1,6 @@
 using System.IO.Enumeration;
 using System.Text.RegularExpressions;
+using RedisLocking.Repository.Tests.Guide;
 using RedisLocking.Repository.Tests.Projects;
 
 namespace RedisLocking.Repository.Tests.Parts;
@@ -52,15 +53,18 @@ public sealed partial class RunRowTests
         missingRows.ShouldBeEmpty($"Add these rows to {PartTable.Path}.");
     }
 
-    private static bool Triggers(string page, ProjectFile project) => Table.GetRows("run")
-        .Where(row => Matches(row.Key, page))
-        .SelectMany(row => row.Values)
-        .Any(target => project.Name == $"RedisLocking.{target.Split(':')[0]}");
+    [Fact]
+    public void Page_with_a_runnable_example_triggers_the_example_tests() =>
+        ExampleTests.PagePaths.Where(page => !GetTargets(page).Contains("Repository.Tests:ExampleTests")).ShouldBeEmpty($"Add rows to {PartTable.Path}.");
+
+    private static bool Triggers(string page, ProjectFile project) => GetTargets(page).Any(target => project.Name == $"RedisLocking.{target.Split(':')[0]}");
+
+    private static IEnumerable<string> GetTargets(string page) => Table.GetRows("run").Where(row => Matches(row.Key, page)).SelectMany(row => row.Values);
 
     private static bool Matches(string pattern, string file) => FileSystemName.MatchesSimpleExpression(pattern, file, ignoreCase: false);
 
     private static string GetFolder(ProjectFile project) => project.Path[..(project.Path.LastIndexOf('/') + 1)];
 
-    [GeneratedRegex("""RepositoryRoot\.Read\("(?<page>[^"]+\.md)"\)""")]
+    [GeneratedRegex("""(RepositoryRoot\.Read|GeneratedPage\.AssertIsCurrent)\("(?<page>[^"]+\.md)"[,)]""", RegexOptions.ExplicitCapture)]
     private static partial Regex PageRead();
 }
