@@ -1,4 +1,3 @@
-using Medallion.Threading;
 using Microsoft.AspNetCore.Http;
 using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
@@ -29,14 +28,6 @@ internal static class Calls
         #region guide-run
         var options = new LeaseOptions { Ttl = TimeSpan.FromMinutes(2), MaxHold = TimeSpan.FromHours(1) };
         await locks.Mutex("import", options).RunAsync((lease, stop) => ImportAsync(stop), ct);
-        #endregion
-    }
-
-    public static void Block(IDistributedLockProvider provider)
-    {
-        #region guide-synchronous
-        using (provider.AcquireLock("import", TimeSpan.FromSeconds(5)))
-            Import();
         #endregion
     }
 }

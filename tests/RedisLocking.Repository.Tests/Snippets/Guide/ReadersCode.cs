@@ -22,8 +22,6 @@ internal static class ReadersCode
 
     public static Task SaveAsync(int id, ILockLease lease) => File.WriteAllTextAsync($"{id}.txt", "", lease.Lost);
 
-    public static void Import() => File.WriteAllText("imported.txt", "");
-
     public static Task ImportAsync(CancellationToken ct) => File.WriteAllTextAsync("imported.txt", "", ct);
 
     public static Task WriteReportAsync(CancellationToken ct) => File.WriteAllTextAsync("report.txt", "", ct);

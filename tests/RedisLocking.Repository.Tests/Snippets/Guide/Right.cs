@@ -15,6 +15,11 @@ internal static class Right
         #region guide-case-right
         app.MapPost("/users", [Locked("register:{body:email|trim|lower}")] (NewUser user) => RegisterAsync(user));
         #endregion
+
+        #region guide-tenant
+        app.MapPost("/orders/{id}/pay",
+            [Locked("tenant:{claim:tenant}:order:{id}", WhenValueIsMissing = WhenValueIsMissing.Reject)] (int id) => PayAsync(id));
+        #endregion
     }
 
     public static async Task RepeatAsync()
