@@ -7,7 +7,7 @@ using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
 namespace RedisLocking.Repository.Tests.Snippets.Guide;
 
-/// <summary>The right version of each common mistake in the guide.</summary>
+/// <summary>The recommended code for tasks in the manual that are easy to get wrong.</summary>
 internal static class Right
 {
     public static void Map(WebApplication app)
