@@ -29,5 +29,6 @@ public sealed class LeaderElectionOptions
     /// startup waits for the election or never completes.
     /// </summary>
     /// <value>The default is true.</value>
+    /// <remarks>A warning is logged if the application hasn't started after 30 seconds.</remarks>
     public bool WaitsForApplicationStart { get; set; } = true;
 }

@@ -5,6 +5,10 @@ public sealed class CronJobOptions
 {
     /// <summary>Gets or sets the time zone of the cron expression.</summary>
     /// <value>An IANA or Windows name, such as <c>Europe/Berlin</c>. The default is <c>UTC</c>.</value>
+    /// <remarks>
+    /// Daylight saving transitions come from .NET, which misreads the rules of Santiago, Cairo and Nuuk by a day if the system's time zone files
+    /// are in the "slim" format, and after 2037.
+    /// </remarks>
     public string TimeZone { get; set; } = "UTC";
 
     /// <summary>Gets or sets how occurrences that couldn't start on time are handled.</summary>
@@ -19,6 +23,10 @@ public sealed class CronJobOptions
     public TimeSpan RetryDelay { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <inheritdoc cref="JobOptions.Lease"/>
+    /// <remarks>
+    /// <see cref="LeaseOptions.MinHold"/> keeps the job's mutex held after a run, even a failed one. It doesn't apply if the instance found
+    /// nothing to run.
+    /// </remarks>
     public LeaseOptions? Lease { get; set; }
 
     /// <summary>Gets or sets the service key of the provider to use, if the application has multiple providers.</summary>
@@ -30,6 +38,7 @@ public sealed class CronJobOptions
     /// the job or never completes.
     /// </summary>
     /// <value>The default is true.</value>
+    /// <remarks>A warning is logged if the application hasn't started after 30 seconds.</remarks>
     public bool WaitsForApplicationStart { get; set; } = true;
 
     /// <summary>

@@ -48,7 +48,7 @@ internal sealed class Rules(Runner runner)
         return null;
     }
 
-    // A snapshot that is older than the second holder fails with SQLSTATE 40001. See "Isolation levels" in docs/fencing.md.
+    // A snapshot that is older than the second holder fails with SQLSTATE 40001. See "Isolation levels" in docs/fencing/fencing-tokens.md.
     private static bool ReportsLoss(Exception? failure) =>
         failure is LockLostException || Outcome.Causes(failure).Any(cause => cause is DbException { SqlState: "40001" });
 

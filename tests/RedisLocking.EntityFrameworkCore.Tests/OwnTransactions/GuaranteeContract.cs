@@ -141,7 +141,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         (await Db.Products.CountAsync(product => product.Id == -Id)).ShouldBe(1);
         Log.Lines.ShouldBeEmpty();
 
-        // Follows the example in docs/entity-framework.md.
+        // Follows the example in docs/fencing/ef-core.md.
         Task SignAsync(Action? pause) => LockedAsync(
             async () =>
             {

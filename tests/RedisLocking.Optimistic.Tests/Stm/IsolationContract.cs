@@ -6,7 +6,7 @@ namespace RedisLocking.Optimistic.Tests.Stm;
 public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContract(fixture), IClassFixture<TFixture>
     where TFixture : StoreFixture
 {
-    // These cases match the table in docs/optimistic.md.
+    // These cases match the table in docs/versioned-values.md.
     [Theory]
     [InlineData(StmIsolation.SerializableSnapshot, false)]
     [InlineData(StmIsolation.Serializable, false)]

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Stores;
 
-/// <summary>Tests the store with the permissions that docs/redis.md lists, and with one permission removed.</summary>
+/// <summary>Tests the store with the permissions that docs/operations/redis.md lists, and with one permission removed.</summary>
 [Tier.Redis]
 public sealed class PermissionTests : IAsyncLifetime
 {

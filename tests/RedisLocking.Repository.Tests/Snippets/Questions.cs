@@ -3,7 +3,7 @@ using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>How docs/idempotency.md covers all controllers, and how docs/jobs.md operates a job.</summary>
+/// <summary>How docs/web/idempotency.md covers all controllers, and how docs/jobs/cron-jobs.md operates a job.</summary>
 internal static class Questions
 {
     public static void RequireKeys(WebApplication app)

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Stores;
 
-/// <summary>Tests the service with the Redis permissions that docs/redis.md lists for it.</summary>
+/// <summary>Tests the service with the Redis permissions that docs/operations/redis.md lists for it.</summary>
 [Tier.Redis, NotOnGarnet]
 public sealed class PermissionTests
 {

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>Verifies that each feature works for a user with exactly the permissions that docs/redis.md lists for it.</summary>
+/// <summary>Verifies that each feature works for a user with exactly the permissions that docs/operations/redis.md lists for it.</summary>
 [Tier.System]
 public sealed class FeaturePermissionTests : IAsyncLifetime
 {

@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>Verifies that the ACL rules in docs/redis.md are both necessary and sufficient.</summary>
+/// <summary>Verifies that the ACL rules in docs/operations/redis.md are both necessary and sufficient.</summary>
 [Tier.Redis, NotOnGarnet]
 public sealed class PermissionTests : IAsyncLifetime
 {

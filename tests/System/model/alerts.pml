@@ -1,5 +1,5 @@
 /*
- * Quiet waiters (docs/contributing/protocol.md): process 0 waits for a mutex, and makes no call unless it has a reason.
+ * Keep-alives and alerts (docs/contributing/protocol.md): process 0 waits for a mutex, and makes no call unless it has a reason.
  *
  * handoff.pml shows that asks are safe at any time. This model shows that they come in time, without the calls that a quiet
  * waiter makes every few seconds. Messages arrive, before or after the answer to a stay. Processes 1 and 2 may be of an older

@@ -8,7 +8,7 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Checks that the Sentinels can perform a failover before leases with the default TTL are lost.</summary>
 internal static class SentinelCheck
 {
-    /// <summary>The ACL rules that the user needs on a Sentinel. A test compares them with docs/redis.md.</summary>
+    /// <summary>The ACL rules that the user needs on a Sentinel. A test compares them with docs/operations/redis.md.</summary>
     public const string Rules = "allchannels +@connection +psubscribe +sentinel|master +sentinel|replicas";
 
     // A 30-second lease survives an outage of 19 seconds, and the election and promotion also take a few seconds.

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Races;
 
 /// <summary>
-/// Runs races and checks the guarantee of docs/entity-framework.md:
+/// Runs races and checks the guarantee of docs/fencing/ef-core.md:
 /// <list type="number">
 /// <item>Within the guarantee, the stock decreases by exactly the number of successful requests, and no warning is logged.</item>
 /// <item>Within the guarantee, a request fails only if its lease has expired, or if it would have waited for the other request.</item>
@@ -80,7 +80,7 @@ internal sealed class RaceRunner : IAsyncDisposable
 
     private static bool WouldHaveWaited(Exception? failure) => Outcome.Causes(failure).Any(Drivers.IsLockTimeout);
 
-    // The cases that docs/entity-framework-details.md lists under "Snapshots from before the lock".
+    // The cases that docs/fencing/ef-core-details.md lists under warning 122.
     private bool MayLeaveRowUnchanged(Race race)
     {
         var first = race.First;

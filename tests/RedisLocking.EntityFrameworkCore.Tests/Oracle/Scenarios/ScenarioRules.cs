@@ -52,7 +52,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
 
     private static bool ReportsLoss(Exception? failure) => Outcome.Causes(failure).Any(cause => cause is LockLostException);
 
-    // See "Snapshots from before the lock" in docs/entity-framework-details.md. Without the failure, the earlier holder's update would be lost.
+    // See warning 122 in docs/fencing/ef-core-details.md. Without the failure, the earlier holder's update would be lost.
     private static bool IsRejectedForMissedCommit(ScenarioRun visited, ScenarioRun plain)
     {
         var hasEarlierHolderCommitted = visited.Visitor is { Visit.Kind: VisitKind.EarlierHolder, HasRun: true };
