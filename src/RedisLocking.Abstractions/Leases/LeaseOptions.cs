@@ -27,8 +27,8 @@ public sealed record LeaseOptions
     }
 
     /// <summary>
-    /// Gets the maximum time for which the lease is renewed if its holder doesn't release it. After this time, the lease is lost, so a
-    /// handler that hangs can't hold the lock forever.
+    /// Gets the maximum time for which the lock is held if its holder doesn't release it. After this time, the lease is lost and another caller
+    /// can acquire the lock, so a handler that hangs can't hold it forever.
     /// </summary>
     /// <value>100 ms or more. Default: null, which uses the provider's value (no limit unless configured). A longer TTL is reduced to this value.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is below 100 ms.</exception>

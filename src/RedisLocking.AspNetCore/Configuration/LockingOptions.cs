@@ -28,9 +28,10 @@ public sealed class LockingOptions
     /// <value>The default is null, which writes the problem details unchanged.</value>
     public Func<LockRejectedContext, CancellationToken, ValueTask>? OnRejected { get; set; }
 
-    /// <summary>Gets or sets the maximum size, in bytes, of a body that a <c>{body:…}</c> placeholder is read from. A larger body results in 413.</summary>
+    /// <summary>Gets or sets the maximum size, in bytes, of a body that a <c>{body:…}</c> placeholder is read from before model binding.</summary>
     /// <remarks>
-    /// If <see cref="LockPolicies.AcceptAnyValue"/> is set, a larger body is passed to model binding, and the bound value determines the lock name.
+    /// For a larger body, the bound value determines the lock name. The request is rejected with 413 if the library can't read the bound value,
+    /// or if <see cref="LockPolicies.AcceptAnyValue"/> is false.
     /// The limit doesn't apply to forms, which have separate options, or to endpoints without such a placeholder.
     /// </remarks>
     /// <value>A value from 1 byte to 1 GB. The default is 65,536.</value>
